@@ -24,8 +24,9 @@ KEPT = 1440
 class Minute(NamedTuple):
     """The statistics of one minute.
 
-    `at` counts minutes since 1970. `used` and `total` are amounts of the cluster's main resource. `longest_ms` is the
-    duration of the minute's longest session.
+    - `at`: the minute, counted from 1970.
+    - `used`, `total`: amounts of the cluster's main resource, such as GPUs.
+    - `longest_ms`: the duration of the minute's longest session.
     """
 
     at: int
@@ -81,7 +82,8 @@ class Minutes:
 def _eviction(one: Evicted, hidden: Container[str]) -> dict[str, Any]:
     """Return an eviction as JSON, without the names from `hidden` namespaces.
 
-    The reason may name the victim or the beneficiary, so it is included only if the caller may see both.
+    The reason may name the victim, or the job for which the victim was evicted. So the reason is included only if the
+    caller may see both namespaces.
     """
     pod, beneficiary = shown(one.pod, hidden), shown(one.beneficiary, hidden) if one.beneficiary else ""
     reason = "" if ANOTHER_JOB in (pod, beneficiary) else one.reason

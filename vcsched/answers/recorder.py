@@ -1,8 +1,8 @@
 """Records what comes from the API server, for `vcsched replay`.
 
-Each event is a line of JSON with the fields that the scheduler reads, so without environment, arguments or foreign
-annotations. A recording begins with a header and everything that is there, and ends when its time is over or its file
-is full.
+Each event is a line of JSON with only the fields that the scheduler uses. Environment variables, arguments and other
+annotations are left out. A recording begins with a header and all existing objects. The recording ends when its time is
+over or its file is full.
 """
 
 import gzip
@@ -45,7 +45,11 @@ HEADER, GANG = "Recording", "DerivedGang"
 
 
 class Gang(msgspec.Struct):
-    """The PodGroup of a derived gang, which the API does not have, and the role of some of its pods by uid."""
+    """A derived gang in a recording.
+
+    - `group`: a PodGroup that describes the gang. No such PodGroup exists in the API server.
+    - `roles`: the role names of some of the gang's pods, by pod uid.
+    """
 
     group: PodGroup
     roles: dict[str, str]
@@ -63,7 +67,9 @@ class Line(msgspec.Struct, gc=False, omit_defaults=True):
 
 
 class Recorder:
-    """Answers the question "record" and then follows the cache's events until the time is over."""
+    """Starts a recording for the question "record", and writes the cache's events to a file until the recording's time
+    is over.
+    """
 
     def __init__(self, directory: str) -> None:
         self._directory = Path(directory)

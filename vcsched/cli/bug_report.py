@@ -77,7 +77,10 @@ def _own(pod: Obj) -> Obj | None:
 
 
 def _fetched(parts: Iterator[Part]) -> tuple[dict[str, bytes], list[str]]:
-    """Return the content of each part by name, and a line for each that has failed."""
+    """Fetch the files of the bug report.
+
+    Return the content of each file by name, and an error line for each file that could not be fetched.
+    """
     files, missing = {}, []
     for name, fetch in parts:
         click.echo(printable(f"collecting {name}"), err=True)
@@ -115,7 +118,7 @@ def _texts(cluster: Cluster, home: str, pods: list[Obj]) -> Iterator[Part]:
 def _outline(pod: Obj) -> Obj:
     """Return those fields of a pod that are known to hold no secret.
 
-    Annotations are left out, as they can repeat the environment.
+    Annotations are left out, because they can contain a copy of the pod's environment variables.
     """
     containers = [{key: each[key] for key in _OF_CONTAINERS if key in each} for each in items(pod, "spec.containers")]
     meta = {"name": at(pod, "metadata.name"), "created": at(pod, "metadata.creationTimestamp")}
@@ -123,7 +126,10 @@ def _outline(pod: Obj) -> Obj:
 
 
 def _config_maps(pod: Obj) -> Iterator[str]:
-    """Yield the names of the ConfigMaps that configure a pod; not that of custom plugins, which is source code."""
+    """Yield the names of the ConfigMaps that configure a pod.
+
+    The ConfigMap of custom plugins is left out, because it holds source code.
+    """
     for volume in items(pod, "spec.volumes"):
         if volume["name"].endswith("config") and (name := at(volume, "configMap.name")):
             yield name

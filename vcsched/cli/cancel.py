@@ -42,7 +42,10 @@ def cancel(**given: Any) -> None:
 
 
 def cancellation() -> Change:
-    """Return the function that deletes a job for `change_all`. It lists the events of each namespace only once."""
+    """Return the function that deletes a job for `change_all`.
+
+    The returned function lists the events of each namespace only once.
+    """
     return partial(_delete, cache(_hit_by_outages))
 
 
@@ -88,9 +91,9 @@ def _delete(
 
 
 def _against_two_writers(found: Found) -> str:
-    """Return advice on keeping a new job and the cancelled job's surviving pod from writing the same files.
+    """Return advice on how to keep a new job from writing the same files as a surviving pod of the cancelled job.
 
-    The fence of `submit` stops the old pod only if the new job has the same name.
+    A job from `submit` can stop such an old pod (see `cli.submit.fence`), but only if both jobs have the same name.
     """
     if not launcher.is_fenced(found.obj):
         return f", so {_OTHER_PATHS}"

@@ -90,9 +90,10 @@ def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
 
 
 def _reason(why: dict[str, str], wide: bool) -> str:
-    """Return a reason's sentence if `wide`, or else its code.
+    """Return the text for a job's reason for waiting: the whole sentence if `wide`, or else the reason's code.
 
-    A dependency also gets its first clause, which shows whether the wait can end.
+    For a job that waits for a dependency, the sentence's first clause follows the code. That clause shows whether the
+    wait can end.
     """
     if wide:
         return why["sentence"]

@@ -1,6 +1,6 @@
-"""`vcsched plan`: what would happen with a job that is not there yet, with other rules, or with other shares.
+"""`vcsched plan`: what would happen with a job that is not submitted yet, another configuration, or other queue shares.
 
-The running scheduler tries it on a copy of what it knows; nothing is written.
+The running scheduler simulates the change on a copy of its cluster state. Nothing is written.
 """
 
 import sys

@@ -35,7 +35,9 @@ def queues(resource: str, daemon: str, token: str, output: str) -> None:
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> Iterator[str]:
-    """Yield a table for the resource, one for each of its GPU types, and one of settings."""
+    """Yield the lines of several tables: one for the resource, one for each GPU type, and one for the queues'
+    settings.
+    """
     yield from _table(answer, ("jobs", "waits"), wide)
     yield from outside(answer, wide)
     for of_type in answer.get("types", ()):
@@ -60,7 +62,7 @@ def _settings(rows: list[dict[str, Any]]) -> list[str]:
 def _table(answer: dict[str, Any], counts: tuple[str, ...], wide: bool = False) -> Iterator[str]:
     """Yield the table of queues for one resource.
 
-    `counts` names the columns that count jobs. It fits 80 characters unless names are long.
+    `counts` names the columns that count jobs. The table fits 80 columns unless names are long.
     """
     rows = answer["queues"]
     width = max([len("QUEUE"), *(2 * row["depth"] + len(row["name"]) for row in rows)])

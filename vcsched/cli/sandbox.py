@@ -102,7 +102,8 @@ def _await_start(scheduler: Program, awaited: dict[Program, str]) -> None:
 def _run_shell(kubeconfig: Path, address: str) -> int:
     """Run a shell whose commands go to the simulated cluster, and return its exit status.
 
-    It reads no startup file. One that exports KUBECONFIG would send the user's experiments to a real cluster.
+    The shell reads no startup file. A startup file that exports KUBECONFIG would send the user's experiments to a real
+    cluster.
     """
     environment = {name: value for name, value in os.environ.items() if name not in _NOT_INHERITED}
     environment |= {

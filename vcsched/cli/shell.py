@@ -96,7 +96,7 @@ def shell(command: tuple[str, ...], rank: int | None, **wanted: Any) -> None:
 
 
 def _enter(kubectl: str, words: tuple[str, ...], rank: int | None, namespace: str) -> int:
-    """Run a session in an existing job, once it has started, and return its status."""
+    """Open a terminal in an existing job, once the job has started. Return the exit status."""
     ctx = click.get_current_context()
     named = {name for name in ctx.params if ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE}
     if not words or named - {"command", "rank", "namespace", "daemon", "token"}:
@@ -117,9 +117,10 @@ def _attach(kubectl: str, pod: Obj, container: str, command: tuple[str, ...]) ->
 
 
 def _delete(found: Found, status: int | None) -> None:
-    """Delete the job.
+    """Delete the job of a shell.
 
-    If the shell has an exit `status`, first record it in an annotation, because no pod reports it to the job history.
+    If the shell has an exit `status`, first record the status in an annotation. No pod would otherwise report that
+    status to the job history.
     """
     with connected() as cluster:
         if at(cluster.find(found.path), "metadata.uid") != found.obj["metadata"]["uid"]:

@@ -15,7 +15,8 @@ WORD = "shipped"
 def scheduler_flags() -> list[str]:
     """Return the scheduler's arguments in a default installation.
 
-    They name the paths and addresses of its pod. To run it elsewhere, append others: of a repeated flag, the last wins.
+    The arguments contain the paths and addresses used in the scheduler's pod. To run the scheduler elsewhere, append
+    other values: if a flag is repeated, the last value wins.
     """
     return _container_args("scheduler-deployment.yaml")
 

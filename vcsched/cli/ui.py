@@ -1,7 +1,7 @@
-"""`vcsched ui`: the page of a scheduler in a cluster, on this machine.
+"""`vcsched ui`: serves the web page of a cluster's scheduler on this machine.
 
-Each request of the browser goes through the API server with the caller's rights: by port-forward to the leader, or
-through the proxy of a Service for a user who may not port-forward.
+Each request of the browser goes through the API server with the user's permissions. The request is port-forwarded to
+the leader. If the user may not port-forward, it goes through the proxy of a Service.
 """
 
 import contextlib

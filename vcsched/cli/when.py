@@ -57,7 +57,10 @@ def _estimate(about: Target, daemon: str, token: str) -> Any:
 
 
 def _unreliable(name: str, answer: dict[str, Any]) -> str:
-    """Return the latest start if that is known, and else why there is no estimate."""
+    """Return the sentence for a job whose start cannot be estimated reliably.
+
+    The sentence gives the latest possible start if that is known. Otherwise the sentence says why there is no estimate.
+    """
     held, judged = answer["held"]
     if (within := answer.get("withinSeconds")) is not None:
         return f"{name} starts in about {age(within)}, or sooner if pods with unknown run times end"

@@ -213,7 +213,12 @@ class Client:
     def _call(
         self, command: click.Command = _connection, words: Sequence[str] = (), otherwise: type[Error] = Error
     ) -> Iterator[dict[str, Any]]:
-        """Parse the options of a command and yield them, with its context as the current one."""
+        """Set up the context in which a client method runs code of the command line.
+
+        Parse the client's connection options and `words` as arguments of `command`, and yield the parsed values. Inside
+        the `with` block, the command's click context is the current context, and errors are translated into the
+        client's exceptions.
+        """
         with (
             _translated(otherwise),
             notes_to(_note),

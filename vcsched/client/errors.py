@@ -28,7 +28,10 @@ class AccessError(Error):
 
 
 class _KubeconfigPathError(AccessError, InvalidError):
-    """The argument `kubeconfig` names no readable file. Programs may catch that as either class."""
+    """Raised when the argument `kubeconfig` names no readable file.
+
+    Callers can catch it as `AccessError` or as `InvalidError`.
+    """
 
 
 class RefusedError(Error):

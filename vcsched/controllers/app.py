@@ -180,7 +180,10 @@ class App:
             await (asyncio.sleep(_RETRY_S) if waiting else self._ended.wait())
 
     async def _start_together(self, names: list[str], suspected: asyncio.Event) -> None:
-        """Start some controllers with a new pod watch that they share, since each must see the first list of pods."""
+        """Start some controllers, and a new pod watch that they share.
+
+        The watch must be new because each controller must see the first list of pods.
+        """
         pods = Pods(self._settings.scheduler_names)
         controllers = [_CONTROLLERS[name][0](self._cluster, pods, self._settings) for name in names]
         pods.on_volcano = suspected.set
@@ -200,7 +203,10 @@ class App:
         return True
 
     async def _watch_if_served(self, resource: Resource) -> bool:
-        """Return whether the API server serves a kind, and if so, start watching it unless that is done."""
+        """Return whether the API server serves a kind.
+
+        If so, start a watch of the kind, unless one is already running.
+        """
         try:
             await self._client.get(resource.path(), {"limit": 1})
         except ApiError as error:
@@ -231,7 +237,7 @@ class App:
     async def _patiently(self, resource: Resource, call: Callable[..., Awaitable[Any]], *arguments: Any) -> Any:
         """Repeat a request until it succeeds, and return its result.
 
-        This covers an RBAC role that is applied after the pod.
+        This helps if the RBAC role is applied only after the controllers' pod has started.
         """
         logged = ""
         while True:
@@ -271,7 +277,7 @@ class App:
             asyncio.get_running_loop().add_signal_handler(number, self._ended.set)
 
     def _spawn(self, work: Coroutine[Any, Any, None], tasks: list[asyncio.Task[None]]) -> None:
-        """Start a task that runs for as long as the process does. If it ends, the process ends with status 1."""
+        """Start a task that runs for as long as the process does. If the task ends, the process ends with status 1."""
         tasks.append(asyncio.create_task(work))
         tasks[-1].add_done_callback(self._task_ended)
 

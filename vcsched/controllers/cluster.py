@@ -31,9 +31,9 @@ decode: Callable[[bytes | msgspec.Raw], Obj] = partial(read_nested, msgspec.json
 
 
 class Cluster:
-    """The controllers' API client, with a cache (`stores`) that its replies keep up to date.
+    """The controllers' API client. Each reply of the API server also updates the cache (`stores`).
 
-    Methods raise `ApiError`, and `FencedError` once the lease is lost.
+    Methods raise `ApiError`. Once the lease is lost, they raise `FencedError`.
     """
 
     def __init__(self, client: Client) -> None:
@@ -60,7 +60,7 @@ class Cluster:
         return None
 
     async def namespace_queue(self, obj: Obj) -> str:
-        """Read the default queue of an object's namespace; "" if it names none."""
+        """Fetch the default queue of an object's namespace. Return "" if the namespace names no queue."""
         return annotations_of(await self.get(kinds.NAMESPACE, namespace_of(obj))).get(keys.QUEUE_NAME, "")
 
     async def items(self, resource: Resource, namespace: str = "", **params: str) -> AsyncIterator[Obj]:
@@ -92,7 +92,10 @@ class Cluster:
         return self._seen(resource, await self.client.create(path, typed(resource, obj)))
 
     async def ensure(self, resource: Resource, obj: Obj) -> tuple[Obj, bool]:
-        """Create an object, or read the one that has its name. Returns it and whether it was created."""
+        """Create an object, or fetch the existing object of that name.
+
+        Return the object, and whether it was created.
+        """
         try:
             return await self.create(resource, obj), True
         except ApiError as error:
@@ -136,7 +139,8 @@ class Cluster:
             store.remove(obj)
 
     async def evict(self, pods: Iterable[Obj]) -> bool:
-        """Delete running pods, unless evictions are paused. Return False if they are, and then delete none.
+        """Delete running pods, unless evictions are paused. While evictions are paused, delete nothing and return
+        False.
 
         Use this for the controllers' own decisions, not for deletions that a job's policy or a user asks for.
         """

@@ -15,7 +15,7 @@ from vcsched.kube.objects.kinds import Resource
 class Commands:
     """The pending Commands for the objects of one resource.
 
-    `changed` is called with the key of a changed Command's target.
+    When a Command changes, `changed` is called with the key of the Command's target.
     """
 
     def __init__(self, cluster: Cluster, resource: Resource, changed: Callable[[str], None]) -> None:

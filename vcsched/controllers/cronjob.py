@@ -41,8 +41,8 @@ _LONGEST_NAME = 52  # leaves 11 characters for the minute
 
 @dataclass(slots=True)
 class Plan:
-    """The next actions for a CronJob: jobs to delete, one to create, the new status, and when to reconcile again
-    (`wake_s`).
+    """The next actions for a CronJob: the jobs to delete, the job to create, the new status, and when to reconcile
+    again (`wake_s`).
     """
 
     status: Obj

@@ -1,7 +1,7 @@
 """The five fields of a cron expression, and the times that they match (spec 09 §10).
 
-The meaning is that of robfig/cron, which Volcano and Kubernetes use. Python's cron libraries differ from it in ranges
-of one value, in the rule for the two day fields, and when the clocks change.
+The semantics are those of robfig/cron, which Volcano and Kubernetes use. Python's cron libraries differ in three
+places: ranges of a single value, the rule for the two day fields, and daylight saving changes.
 """
 
 import re
@@ -109,6 +109,6 @@ def _position(field: _Field, word: str) -> int:
 def _has_wildcard(text: str) -> bool:
     """Return whether a day field counts as a wildcard, so that the other day field decides.
 
-    `*/1` does; `*/2` and `1-31` do not.
+    `*/1` is a wildcard, but `*/2` and `1-31` are not.
     """
     return any(re.fullmatch(r"[*?](/0*1)?", term) for term in text.split(","))

@@ -1,7 +1,7 @@
 """The part of the PodGroup controller that resumes deferred Jobs (`kube.workloads.deferred`).
 
 It watches only the Jobs that have the label `keys.AUTO_RESUME`, and keeps no state of its own. The API server charges a
-ResourceQuota pod by pod, so gangs that are resumed together could each hold a part of the quota for ever. Under a
+ResourceQuota pod by pod, so gangs that are resumed together could deadlock, each holding some of the quota. Under a
 quota, one worker therefore decides for the whole namespace, from live objects.
 """
 
@@ -105,9 +105,9 @@ class DeferredJobs:
                 await self._patch(job, deferred.RESUME)
 
     async def _resume_in_turn(self, namespace: str) -> None:
-        """Resume the due Jobs of a namespace that fit its ResourceQuotas, oldest first.
+        """Resume the deferred Jobs of a namespace that are ready and fit the ResourceQuotas, oldest first.
 
-        The Jobs are read before the quotas, so a pod that is created meanwhile is counted twice rather than missed.
+        The Jobs are fetched before the quotas. So a pod that is created in between is counted twice rather than missed.
         """
         listed = self._cluster.items(kinds.BATCH_JOB, namespace, labelSelector=keys.AUTO_RESUME)
         jobs = [job async for job in listed if self._is_served(job)]
@@ -129,11 +129,12 @@ class DeferredJobs:
             raise failure
 
     async def _take_turn(self, job: Obj, room: QuotaRoom, oldest: float) -> None:
-        """Resume a Job if it is due and fits the remaining quota in `room`, and count its pods against that.
+        """Resume a Job if only quota was holding it back and it now fits. Deduct the Job's pods from `room`, the
+        remaining quota.
 
-        `oldest` is the creation time of the namespace's oldest PodGroup that is not admitted. Once that group has
-        waited `KEEPS_PLACE_S`, the scheduler decides which jobs may overtake it, so a younger Job must also be
-        admitted.
+        `oldest` is the creation time of the oldest PodGroup in the namespace that is not admitted. Once that PodGroup
+        has waited `KEEPS_PLACE_S`, the scheduler decides which jobs may overtake it. A younger Job is then resumed only
+        if the scheduler has admitted the Job.
         """
         if _promised_for_s(job) > 0:
             room.promise(job)
@@ -157,7 +158,10 @@ class DeferredJobs:
         return is_ours and keys.AUTO_RESUME in labels_of(job) and not at(job, "metadata", "deletionTimestamp")
 
     async def _is_due(self, job: Obj) -> bool:
-        """Ensure the PodGroup of a deferred Job, and return whether only a quota could still keep it waiting."""
+        """Create or update the PodGroup of a deferred Job.
+
+        Return whether the Job is ready to be resumed, apart from quotas.
+        """
         group = await self._ensure_group(job)
         is_free = group is None or not deferred.after_of(job) or deferred.is_released(job, group)
         return is_free and deferred.resumes_itself(job)
@@ -201,8 +205,9 @@ class DeferredJobs:
         return group
 
     async def _patch(self, job: Obj, patch: Obj) -> None:
-        """Patch a Job only if it is unchanged since it was read, because its user may be suspending it at
-        this moment.
+        """Patch a Job, but only if the Job has not changed since it was fetched.
+
+        The user may be suspending the Job at this very moment.
         """
         meta = patch["metadata"] | {"resourceVersion": job["metadata"]["resourceVersion"]}
         await self._cluster.patch(kinds.BATCH_JOB, job, patch | {"metadata": meta})

@@ -68,7 +68,7 @@ class GarbageCollector:
     def _flow_needs(self, job: Obj) -> bool:
         """Return whether a job's JobFlow has not yet recorded the job's end.
 
-        Without that record it would run the step again.
+        If the job were deleted before that, the JobFlow would run the step again.
         """
         flows = self._cluster.stores.get(kinds.JOB_FLOW)
         flow = flows.get(owner_key(job, kinds.JOB_FLOW)) if flows else None

@@ -26,7 +26,8 @@ _LONGEST_DOUBT_S = 90.0
 class Liveness(NamedTuple):
     """What is known about the health of a gang's nodes.
 
-    `lost` names a node that is not ready or gone. If it is "", all nodes were alive up to the unix time `until_s`.
+    `lost` names a node that is not ready or is gone. If `lost` is "", all nodes were alive up to the unix time
+    `until_s`.
     """
 
     lost: str = ""
@@ -37,7 +38,7 @@ class Heartbeats:
     """Checks whether nodes are alive, from the renewal times of their Leases.
 
     Leases are listed only after a pod has failed, and all jobs share that list for `POLL_S` seconds. A node without a
-    Lease is judged by its Ready condition alone. Without the RBAC right to read them, nodes count as alive.
+    Lease is judged by its Ready condition alone. Without the RBAC permission for these requests, nodes count as alive.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -47,7 +48,10 @@ class Heartbeats:
         self._listing = asyncio.Lock()
 
     async def of(self, nodes: Collection[str]) -> Liveness:
-        """Return whether one of `nodes` is lost, or else until when all were alive. Raises `ApiError`."""
+        """Return the `Liveness` of `nodes`: either a node that is lost, or the time until which all were alive.
+
+        Raises `ApiError`.
+        """
         if not nodes:
             return Liveness()
         try:

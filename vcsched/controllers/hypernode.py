@@ -80,7 +80,10 @@ def read_conf(text: str) -> tuple[Topologies | None, list[str]]:
 
 
 def discover(topologies: Topologies, nodes: Mapping[str, Obj], existing: Iterable[Obj]) -> dict[str, Obj]:
-    """Return the HyperNodes that the labels of the nodes describe, by name. Existing ones keep their names."""
+    """Return the HyperNodes that the labels of the nodes describe, by name.
+
+    HyperNodes that already exist keep their names.
+    """
     known = {
         (name_of(one).rpartition("-")[0], key, value): name_of(one)
         for one in sorted(existing, key=name_of, reverse=True)
@@ -113,7 +116,7 @@ def discover(topologies: Topologies, nodes: Mapping[str, Obj], existing: Iterabl
 
 
 def node_count(hypernode: Obj, nodes: Mapping[str, Obj]) -> int:
-    """Return the number of distinct names that the members match. Raises ValueError."""
+    """Return how many distinct members a HyperNode's selectors match. Raises ValueError."""
     names = set()
     for member in at(hypernode, "spec", "members") or ():
         if name := at(member, "selector", "exactMatch", "name"):

@@ -15,7 +15,7 @@ def inherited(owner: Obj | None) -> dict[str, str]:
 def changes(group: Obj, owner: Obj) -> Obj:
     """Return the merge patch that gives a PodGroup its owner's minimum run time.
 
-    A value that was set directly on the group stays as long as the owner has none.
+    If the owner has no minimum run time, a value that was set directly on the PodGroup is kept.
     """
     old, new = picked(annotations_of(group), _KEYS), inherited(owner)
     if old == new or (not new and old.get(keys.MIN_RUNTIME) != old.get(keys.INHERITED_MIN_RUNTIME)):

@@ -66,7 +66,10 @@ def labels_of(obj: Obj | None) -> dict[str, str]:
 
 
 def is_applied(obj: Obj) -> bool:
-    """Whether an object was written by server-side apply. A store keeps that only until the object has a status."""
+    """Whether an object was written by server-side apply, according to its `managedFields`.
+
+    A `Store` keeps that information only until the object has a status.
+    """
     return any(each.get("operation") == "Apply" for each in obj["metadata"].get("managedFields") or ())
 
 
@@ -85,7 +88,7 @@ def refers_to(reference: Obj | None, resource: Resource) -> bool:
 
 
 def owner_key(obj: Obj, resource: Resource) -> str:
-    """Return the key of the object's controller if that is of the given resource, else ""."""
+    """Return the key of an object's controller, or "" if the controller is not of the kind `resource`."""
     owner = controller_of(obj)
     return f"{namespace_of(obj)}/{at(owner, 'name')}" if refers_to(owner, resource) else ""
 

@@ -113,7 +113,10 @@ class WatchedPod(Wire, frozen=True, kw_only=True):
 
 
 class Crash(NamedTuple):
-    """A container that is down after an error. `is_fatal` says that it is its pod's first one and will not restart."""
+    """A container that has stopped with an error.
+
+    `is_fatal` is true if the container is the first in the pod's spec and will not be restarted.
+    """
 
     exit_code: int
     at_s: float
@@ -123,7 +126,7 @@ class Crash(NamedTuple):
 def crashes_of(pod: WatchedPod) -> tuple[Crash, ...]:
     """Return the crashes of a pod's containers, in the order of its spec.
 
-    Sidecars are left out, as every pod's end kills them.
+    Sidecars are left out, because they are killed whenever a pod ends.
     """
     spec, ends = pod.spec, {}
     for each in (*pod.status.init_container_statuses, *pod.status.container_statuses):
@@ -168,7 +171,10 @@ def cause_of(pod: WatchedPod) -> str:
 
 
 def _has_exhausted_memory(pod: WatchedPod) -> bool:
-    """Whether the kubelet has evicted a pod for memory that it had not requested. Only the message tells."""
+    """Whether the kubelet has evicted a pod for using more memory than the pod requested.
+
+    Only the status message shows this.
+    """
     message = pod.status.message
     if "low on resource: memory" not in message:
         return False

@@ -3,8 +3,8 @@
 The scheduler groups such pods by itself; this controller is for tools that expect the objects. It reads the same pod
 annotations as the scheduler, so that a pod gets the same gang and queue with and without it.
 
-A pod's bind carries the annotation that names its group (`kube.watch.ungrouped`). The controller patches only the pods
-that the scheduler leaves waiting, binds without it, or does not decide on in time.
+A pod's bind carries the annotation that names its group (`kube.watch.ungrouped`). The controller patches a pod only if
+the scheduler leaves the pod waiting, binds the pod without that annotation, or does not decide in time.
 """
 
 import asyncio
@@ -60,8 +60,9 @@ Volcano's scheduler and older versions of vcsched wait for the annotation, the l
 
 
 class _Ungrouped(NamedTuple):
-    """A pod that lacks the PodGroup annotation, with the key of its group and the event-loop time at which to
-    patch it.
+    """A pod that lacks the PodGroup annotation.
+
+    The record has the key of the pod's PodGroup, and the event-loop time at which to patch the pod.
     """
 
     pod: Obj
@@ -79,7 +80,10 @@ def has_own_group(pod: Obj) -> bool:
 
 
 def min_member(*sources: Obj | None) -> int | None:
-    """Return the gang size that the first annotated object asks for: 1 if it is unreadable, None if none asks."""
+    """Return the gang size from the first of `sources` that has the annotation `keys.GROUP_MIN_MEMBER`.
+
+    Return 1 if the value is invalid, and None if no source has the annotation.
+    """
     for source in sources:
         if (text := annotations_of(source).get(keys.GROUP_MIN_MEMBER)) is not None:
             number = parse_int(text, 32)
@@ -88,7 +92,7 @@ def min_member(*sources: Obj | None) -> int | None:
 
 
 def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
-    """Return the PodGroup for a pod. `owner` is the object whose annotations it inherits."""
+    """Return the PodGroup for a pod. The PodGroup inherits the annotations of `owner`."""
     given = annotations_of(pod)
     inherited = annotations_of(owner)
     annotations = {name: text for name, text in inherited.items() if name.startswith(keys.VOLCANO_PREFIX)}
@@ -113,7 +117,10 @@ def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
 
 
 def changes(group: Obj, wanted: Obj) -> Obj:
-    """Return the merge patch that updates a group. What others have written, and the queue, stay as they are."""
+    """Return the merge patch that updates the PodGroup `group` to match `wanted`.
+
+    The queue stays unchanged, and so do fields that others have written.
+    """
     fields = ("minMember", "minResources", "priorityClassName", "networkTopology")
     spec = merge_patch(picked(group["spec"], fields), picked(wanted["spec"], fields))
     if quota.amounts(group["spec"].get("minResources")) == quota.amounts(wanted["spec"].get("minResources")):
@@ -126,8 +133,9 @@ def changes(group: Obj, wanted: Obj) -> Obj:
 
 
 def _for_first_pod(group: Obj, pod: Obj, owner: Obj | None) -> Obj:
-    """Return the merge patch that updates a deferred Job's PodGroup from its first real pod, which admission may have
-    changed.
+    """Return the merge patch that updates a deferred Job's PodGroup from the Job's first real pod.
+
+    Admission may have made that pod differ from the template.
     """
     patch = changes(group, pod_group(pod, owner))
     for side, key in ("labels", keys.AUTO_RESUME), ("annotations", keys.AFTER):
@@ -176,7 +184,10 @@ def _clamped(least: int, owner: Obj | None) -> int:
 
 
 def _replicas(owner: Obj | None) -> int:
-    """Return the size of an owner's whole gang. In a rolling update, a ReplicaSet has only a part of its Deployment."""
+    """Return the size of an owner's whole gang.
+
+    During a rolling update, a ReplicaSet has only some of the Deployment's replicas.
+    """
     desired = parse_int(annotations_of(owner).get(keys.DESIRED_REPLICAS, ""), 32)
     return desired if desired is not None and desired > 0 else at(owner, "spec", "replicas") or 0
 
@@ -242,7 +253,11 @@ class PodGroupController:
             self._work.add(_group_key(new))
 
     def _job_changed(self, old: Obj | None, new: Obj | None) -> None:
-        """Record an edit of a Job's queue annotation. Only edits count, so a direct edit of the PodGroup stays."""
+        """Record an edit of a Job's queue annotation.
+
+        Only a change of the annotation moves the job, so a queue that was set directly on the PodGroup is not
+        overwritten.
+        """
         if old and new and annotations_of(old).get(keys.QUEUE_NAME) != annotations_of(new).get(keys.QUEUE_NAME):
             self._moved[_group_key(new)] = new
             self._work.add(_group_key(new))
@@ -278,7 +293,10 @@ class PodGroupController:
                 del self._moved[key]
 
     async def _move(self, group: Obj, job: Obj) -> None:
-        """Put a Job's group into the queue that the Job names, unless its pods name one."""
+        """Move a Job's PodGroup to the queue that the Job names.
+
+        Do nothing if the Job's pods name a queue themselves.
+        """
         # A pod is read, not only the template: a webhook may have chosen its queue.
         query = {"labelSelector": f"{keys.BATCH_CONTROLLER_UID}={uid_of(job)}", "limit": "1"}
         pods = decode(await self._cluster.client.get(kinds.POD.path(namespace_of(job)), query)).get("items")
@@ -334,9 +352,9 @@ class PodGroupController:
         self._warn_if_clamped(group, owner)
 
     async def _report_refusal(self, key: str, message: str) -> None:
-        """Set a condition on a refused PodGroup's new pods that says why, such as a closed queue.
+        """Tell the new pods of a PodGroup why the PodGroup was refused, for example because its queue is closed.
 
-        The scheduler then stops waiting for the group.
+        The reason is set as a pod condition. The scheduler then stops waiting for the PodGroup.
         """
         refusal = {"type": keys.POD_SCHEDULED, "status": "False", "reason": "PodGroupError", "message": message}
         for entry in filter(self._is_current, list(self._members.get(key, {}).values())):
@@ -347,7 +365,10 @@ class PodGroupController:
                     await self._cluster.patch(kinds.POD, entry.pod, {"metadata": meta, "status": status}, "status")
 
     async def _update(self, group: Obj, wanted: Obj, owner: Obj | None, queue: str | None = None) -> None:
-        """Update the group of a ReplicaSet or StatefulSet. It moves to the `queue` that a new pod names."""
+        """Update the PodGroup of a ReplicaSet or StatefulSet.
+
+        If a new pod names a `queue`, the PodGroup moves to that queue.
+        """
         patch = changes(group, wanted)
         if queue and queue != group["spec"].get("queue"):
             patch.setdefault("spec", {})["queue"] = queue
@@ -369,9 +390,9 @@ class PodGroupController:
             await asyncio.gather(*map(self._annotate, filter(self._is_current, due[start : start + _BATCH])))
 
     async def _annotate(self, entry: _Ungrouped) -> None:
-        """Add the group annotation to a pod, unless the pod has changed since it was seen.
+        """Add the PodGroup annotation to a pod, unless the pod has changed since it was seen.
 
-        The watch then delivers it again.
+        A changed pod arrives again through the watch.
         """
         pod = entry.pod
         meta = {
@@ -401,10 +422,10 @@ class PodGroupController:
         return annotations_of(namespace).get(keys.QUEUE_NAME, "")
 
     async def _inherited_from(self, pod: Obj) -> Obj | None:
-        """Return the owner whose annotations a pod's group inherits, or None.
+        """Return the owner whose annotations a pod's PodGroup inherits, or None.
 
-        A Job comes from the watch, unless that lags and so lacks the Job or shows it as suspended. Other owners are
-        read from the API server.
+        A Job is normally taken from the watch. If the watch lacks the Job or shows it as suspended, the watch may be
+        lagging, and the Job is fetched from the API server. Other owners are always fetched.
         """
         if not self._settings.inherit_owner_annotations or (reference := controller_of(pod)) is None:
             return None

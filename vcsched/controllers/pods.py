@@ -66,7 +66,10 @@ class JobPod(msgspec.Struct, gc=False):
 
     @property
     def is_blameless(self) -> bool:
-        """Whether the pod was disrupted or rejected before it finished, so that its failure is not its own fault."""
+        """Whether the pod was disrupted or rejected before it finished.
+
+        The failure was then not caused by the pod's own program.
+        """
         return self.cause in BLAMELESS and not self.is_done
 
 
@@ -74,13 +77,17 @@ _decode = msgspec.json.Decoder(WatchedPod).decode
 
 
 class Pods(Known[Pod]):
-    """The pods of vcjobs by job key, fed by a `Reflector` and by the replies to our own requests.
+    """The pods of vcjobs by job key, updated by a `Reflector` and by the replies to our own requests.
 
-    The listeners are set by the controllers that need them:
-    `on_change(job key, departed pod or None)`, `on_ungrouped(pod JSON)` for an unfinished pod of one of
-    `scheduler_names` that names no PodGroup, `on_settled(uid)` for any other or deleted pod, `on_volcano()` for a pod
-    with `VOLCANO_LABEL`, `on_judged(pod, whether it exists)` for one with `keys.JUDGE_FAILURES`, `on_stopped(pod)` for
-    one with `keys.STOPPED` that is not being deleted, and `on_listed(keys of all pods)` after each list.
+    Controllers set the listeners that they need:
+
+    - `on_change(job key, departed pod or None)`: a pod of a vcjob has changed or is gone.
+    - `on_ungrouped(pod JSON)`: for an unfinished pod that names one of `scheduler_names` but no PodGroup.
+    - `on_settled(uid)`: for any other pod, and for a deleted pod.
+    - `on_volcano()`: for a pod with `VOLCANO_LABEL`.
+    - `on_judged(pod, whether it exists)`: for a pod with `keys.JUDGE_FAILURES`.
+    - `on_stopped(pod)`: for a pod with `keys.STOPPED` that is not being deleted.
+    - `on_listed(keys of all pods)`: after each list.
     """
 
     def __init__(self, scheduler_names: Iterable[str] = ()) -> None:

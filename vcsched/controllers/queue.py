@@ -22,7 +22,7 @@ _GATHER_S = 1.0  # changes of PodGroups within this time share one write of the 
 
 
 class QueueTransition(NamedTuple):
-    """The next state of a queue, whether its parent is the reason that it is closed, and the event to record."""
+    """The next state of a queue, whether the queue is closed because of its parent, and the event to record."""
 
     state: str
     closed_by_parent: bool
@@ -30,8 +30,10 @@ class QueueTransition(NamedTuple):
 
 
 def next_state(queue: Obj, parent: Obj | None, unfinished: int, action: str = "") -> QueueTransition:
-    """Return the next state of a queue that has `unfinished` PodGroups, after the `action` of a Command if there is
-    one.
+    """Return the next state of a queue.
+
+    `unfinished` is the number of the queue's PodGroups that have not ended. `action` is the action of a pending
+    Command, if there is one.
     """
     name = name_of(queue)
     state = at(queue, "status", "state") or OPEN
@@ -145,7 +147,10 @@ class QueueController:
         return await self._cluster.patch(kinds.QUEUE, queue, {"metadata": {"annotations": annotations}})
 
     def _report_flaws(self, queue: Obj) -> None:
-        """Record as an event what the optional webhook would have refused."""
+        """Record an event for each error in a queue that the webhook would have refused.
+
+        The webhook is optional, so such a queue can exist.
+        """
         generation = queue["metadata"]["generation"]
         if self._checked.get(name_of(queue)) != generation:
             self._checked[name_of(queue)] = generation

@@ -1,4 +1,7 @@
-"""What a pod counts against a ResourceQuota, which is the form of a PodGroup's `minResources` (spec 08 §1.4)."""
+"""Computes what a pod counts against a ResourceQuota.
+
+A PodGroup's `minResources` uses the same resource names (spec 08 §1.4).
+"""
 
 import math
 from collections.abc import Iterable, Mapping

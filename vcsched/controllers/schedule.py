@@ -59,8 +59,9 @@ class Schedule:
         return next(self._crontab.after(now), math.inf)
 
     def missed(self, now: float, last: float, earliest: float) -> list[float]:
-        """Return the scheduled times after `last`, from `earliest` up to `now`, latest first; at most `MOST_MISSED +
-        1`.
+        """Return the scheduled times that lie after `last` and between `earliest` and `now`, latest first.
+
+        At most `MOST_MISSED + 1` are returned.
         """
         points: Iterator[float]
         if self._crontab is None:

@@ -25,8 +25,8 @@ class QueueRules:
 class WebhookSettings:
     """The address and files of the admission webhook.
 
-    Without `has_checks`, the webhook only routes pods and fails interrupted ones, and so reads no object of the
-    cluster.
+    Without `has_checks`, the webhook only assigns pods to the scheduler and marks interrupted pods as failed. It then
+    needs no objects from the cluster.
     """
 
     address: Address
@@ -65,7 +65,8 @@ class Settings:
 def enabled_controllers(text: str) -> frozenset[str]:
     """Return the controllers that a list such as `*,-podgroup` or `job,queue` enables. Raises `ValueError`.
 
-    Volcano's names (`pg-controller`, `gc-controller`, …) are accepted. A list of exclusions alone starts from all.
+    Volcano's names (`pg-controller`, `gc-controller`, …) are accepted. A list with only exclusions enables all other
+    controllers.
     """
     words = [word.strip() for word in text.split(",") if word.strip()]
     excluded = {_controller(word[1:]) for word in words if word[0] == "-" and word != "-sharding-controller"}

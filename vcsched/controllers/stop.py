@@ -1,8 +1,9 @@
-"""The stop controller: ends a pod that has the condition `keys.STOPPED`, and its workload, which would replace it.
+"""The stop controller: ends each pod that has the condition `keys.STOPPED`.
 
-The pod gets a deadline that has passed, so its kubelet ends it as for any time limit. A job is ended once
-its pod has failed, so that the log stays. A notebook is stopped while its pod still runs, because a failed pod can
-outlast the user's next start.
+The pod's workload is ended too, since the workload would otherwise replace the pod. The pod gets a deadline in the
+past, so the kubelet ends the pod as for any time limit. A job is ended only after its pod has failed, so that the log
+is kept. A notebook is stopped while its pod still runs, because a failed pod could still be there when the user starts
+the notebook again.
 """
 
 import logging
@@ -39,7 +40,7 @@ _SPECS: Final[dict[str, Obj]] = {
 class StopController:
     """Ends each pod that has the condition `keys.STOPPED`, and its workload.
 
-    A work key is "namespace/uid" of a pod, whose latest version is kept until it has been handled.
+    A work key is the "namespace/uid" of a pod. The pod's latest version is kept until the pod has been handled.
     """
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
@@ -96,7 +97,8 @@ class StopController:
     async def _end(self, namespace: str, source: workloads.Source, owner: OwnerReference) -> bool:
         """End a workload by patching its spec; for a RayCluster, end its RayJob too.
 
-        Return False if its kind has no field that ends it, or if it is a Job that has other work to do.
+        Return False if the workload's kind has no field that ends it. Also return False for a Job that must continue
+        (`_goes_on`).
         """
         if source.name not in _SPECS:
             return False
@@ -140,7 +142,10 @@ def _reference(pod: WatchedPod) -> Obj:
 
 
 def _session_of(pod: WatchedPod) -> tuple[Resource, str, Obj] | None:
-    """Return the resource and name of a pod's Notebook or DevWorkspace, and the patch that its stop button makes."""
+    """Return the resource and the name of the Notebook or DevWorkspace that a pod belongs to.
+
+    Also return the patch that stops that object, as its stop button would.
+    """
     for label in keys.NOTEBOOK_NAME, keys.DEV_WORKSPACE_NAME:
         if name := (pod.metadata.labels or {}).get(label):
             source = workloads.BY_LABEL[label]

@@ -1,8 +1,8 @@
 """The cached objects of one resource.
 
-A store is fed from three sides: the watch, the replies to our own writes, and complete lists. They overtake each
-other, so an object only replaces an older version of itself, and the UIDs of deleted objects are remembered for a
-while. A controller therefore always reads its own writes.
+A store gets objects from three sources: the watch, the replies to our own writes, and complete lists. Updates from
+these sources can arrive out of order. So an object replaces only an older version of itself, and the UIDs of deleted
+objects are remembered for a while. A controller therefore always sees its own writes.
 
 Objects that have ended are kept compressed, since nobody may ever delete them.
 """
@@ -46,8 +46,8 @@ class Tombstones:
 class Store:
     """A cache of the objects of one resource, by "namespace/name".
 
-    Objects for which `has_ended` is true are kept compressed. They are missing from `objects`, and `get` returns a copy
-    of them.
+    Objects for which `has_ended` is true are kept compressed. Such objects are missing from `objects`, and `get`
+    returns a decompressed copy.
     """
 
     def __init__(self, has_ended: Callable[[Obj], bool] | None = None) -> None:
@@ -124,9 +124,9 @@ def stores_for(resources: Iterable[Resource]) -> dict[Resource, Store]:
 
 
 class Index:
-    """The objects of a store, grouped by a value; objects whose value is "" are left out.
+    """The objects of a store, grouped by a value that is computed from each object.
 
-    `changed` is called with each value whose group was touched.
+    Objects whose value is "" are left out. When a group changes, `changed` is called with the group's value.
     """
 
     def __init__(self, store: Store, value_of: Callable[[Obj], str], changed: Callable[[str], None] | None = None):

@@ -1,7 +1,8 @@
-"""Finds running controllers of Volcano. Its chart starts them without a lease, so a lease does not exclude them.
+"""Detects whether Volcano's controllers are running (spec 09 §0).
 
-Any user can put their label on a pod. Outside the system namespaces a pod therefore counts only if its service account
-may write the status of vcjobs everywhere. Spec 09 §0.
+Volcano's chart starts its controllers without a lease, so holding a lease does not keep them out. They are recognised
+by a pod label, but any user can put that label on a pod. So a pod outside the system namespaces counts only if its
+service account may write the status of vcjobs in all namespaces.
 """
 
 from vcsched.controllers import kinds

@@ -1,4 +1,7 @@
-"""The watches that fill the stores. They use the reflector of `kube`, which outlasts any answer of the API server."""
+"""The watches that fill the stores.
+
+They use the reflector of `kube`, which keeps running whatever the API server answers.
+"""
 
 import asyncio
 import logging
@@ -49,8 +52,8 @@ class Reflection:
 class StoreWatch(Known[Any]):
     """Feeds one store of a cluster with whole objects.
 
-    The replies to our own writes feed the store too, so an object that a list lacks may just be newer than that list.
-    It is therefore not removed at once; `Cluster.relist` decides, with a list that begins later.
+    The replies to our own writes feed the store too. So an object that is missing from a list may just be newer than
+    the list, and is not removed at once. `Cluster.relist` decides, using a later list.
     """
 
     def __init__(self, cluster: Cluster, resource: Resource) -> None:

@@ -1,6 +1,6 @@
 """The work queue of a controller: keys without duplicates, one worker for a key at a time, retries with back-off.
 
-Namespaces take turns. A quarter of the workers serve only namespaces that have no worker yet, so that long
+Namespaces are served round-robin. A quarter of the workers serve only namespaces that have no worker yet, so that long
 reconciliations in one namespace do not hold up the others.
 """
 
@@ -42,7 +42,7 @@ class WorkQueue:
     def add(self, key: str, after_s: float = 0.0) -> None:
         """Queue a key for reconciliation, now or within `after_s` seconds.
 
-        An earlier reconciliation cancels the delayed one.
+        If the key is reconciled earlier for another reason, the delayed reconciliation is cancelled.
         """
         if key in self._dirty:
             return
@@ -72,7 +72,10 @@ class WorkQueue:
         self._has_work.set()
 
     def _take(self, common_workers: int) -> str | None:
-        """Remove and return the first key of the next namespace that may have another worker."""
+        """Remove and return the next key to reconcile.
+
+        The key comes from the next namespace that is allowed another worker.
+        """
         for namespace in self._ready:
             if len(self._active) < common_workers or namespace not in self._busy:
                 keys = self._ready.pop(namespace)

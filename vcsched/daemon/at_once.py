@@ -46,7 +46,7 @@ class AtOnce:
 def _is_lone_pod(jobs: Collection[Job]) -> bool:
     """Return whether the only waiting job is a single pod without a PodGroup.
 
-    A gang may still get more pods, even beyond its minimum.
+    Such a pod is complete, whereas a gang may still get more pods, even beyond its minimum.
     """
     first, *others = (job for job in jobs if job.counts[PENDING] or job.pending_phase)
     return not others and first.bare and first.min_available <= 1 and first.counts[PENDING] == 1

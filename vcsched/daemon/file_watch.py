@@ -47,8 +47,8 @@ _OF_INTEREST = [
 class DirectoryWatch:
     """Watches one directory for changes of the content of some of its files.
 
-    `files` is called each time for the relevant paths, so that files may be added and removed. The directory must
-    exist: FileNotFoundError otherwise.
+    `files` returns the paths to check. It is called for every check, so the set of files may change. Raises
+    FileNotFoundError if the directory does not exist.
     """
 
     def __init__(

@@ -1,7 +1,7 @@
 """Waits for the first list of every kind, since decisions on an incomplete cluster state would be wrong.
 
-There is no time limit for nodes and pods. Without the others the scheduler starts after `--resource-sync-timeout`,
-and logs which are missing (spec 02 §2 e and g, W9).
+There is no time limit for nodes and pods. For other kinds, the scheduler waits at most `--resource-sync-timeout`. It
+then logs which kinds are missing, and starts (spec 02 §2 e and g, W9).
 """
 
 import logging

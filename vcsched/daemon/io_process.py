@@ -1,7 +1,8 @@
 """The daemon's I/O process: `kube.process.child` with the daemon's log format and garbage collection settings.
 
-It remembers every object that it sent to the session thread, so a full collection would take as long as one of the
-cluster state. Reference counting frees its garbage, so collections would only slow down writes.
+The I/O process remembers every object that it has sent to the session thread. So a full garbage collection would take
+as long here as in the main process. Reference counting already frees the I/O process's garbage, so collections would
+only slow down writes.
 """
 
 import gc

@@ -39,8 +39,11 @@ _GATHER_S = 0.02  # in the pause, events are taken in at most this often
 
 
 class Loop:
-    """Runs sessions until `stop`. `last_end` is the monotonic time at which the last session ended, and
-    `outage` the reason while sessions keep failing."""
+    """Runs sessions until `stop` is called.
+
+    - `last_end`: the monotonic time at which the last session ended.
+    - `outage`: the reason why sessions keep failing, for as long as they do.
+    """
 
     def __init__(
         self,
@@ -93,8 +96,9 @@ class Loop:
             self._gc.stop()
 
     def once(self) -> None:
-        """Run one session, and then answer questions, so that they neither delay the session nor count towards its
-        time.
+        """Run one session, and then answer questions.
+
+        In this order, the questions neither delay the session nor count towards its duration.
         """
         self._session()
         self._questions.answer_some(self._cache, self._scheduler)
@@ -139,8 +143,8 @@ class Loop:
     def _count_failures(self, error: str) -> None:
         """Count consecutive failed sessions, and report an outage after `FAILURES_IN_A_ROW`.
 
-        `error` is the type of the session's exception, or "". Its message is left out, since it may name any team's
-        objects.
+        `error` is the type of the session's exception, or "". The exception's message is left out, since the message
+        may name any team's objects.
         """
         self._failures = self._failures + 1 if error else 0
         self.outage = messages.SESSIONS_FAIL(error=error) if self._failures >= FAILURES_IN_A_ROW else None

@@ -46,7 +46,9 @@ class InForce:
 
     @property
     def refusal(self) -> str:
-        """Why the configuration file, as it is now, is not in force; "" if it is."""
+        """The reason why the current content of the configuration file was refused, or "" if that content is in
+        force.
+        """
         return "" if self._loader.valid else f"--scheduler-conf {self._conf} is refused: {self._loader.error}"
 
     def watch(self) -> None:

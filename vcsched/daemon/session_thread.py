@@ -2,8 +2,9 @@
 
     load the configuration → queues → wait for the lease → follow → first lists → sessions → hand over
 
-`SchedulingThread.run` performs these steps in order (spec 02 §2 and §3); `app` starts it beside the HTTP servers.
-When the lease is lost, the fence is raised first, so that nothing decided here can be written any more.
+`SchedulingThread.run` performs these steps in order (spec 02 §2 and §3); `app` starts it beside the HTTP servers. When
+the lease is lost, all API requests are blocked first (`kube.http.fence`), so that no decision of this replica is
+written any more.
 """
 
 import contextlib
@@ -213,9 +214,9 @@ class SchedulingThread:
         )
 
         def follow() -> tuple[type[Object], ...]:
-            """Watch the kinds that the scheduler and its current plugins read, and return them.
+            """Watch the kinds that the scheduler and its current plugins need, and return those kinds.
 
-            Configure the load poller too.
+            Also configure the poller of node loads.
             """
             read = allowed([*kinds, *(kind for _, plugin in scheduler.plugins for kind in plugin.kinds)], gates)
             io.follow(read)
@@ -248,13 +249,19 @@ class SchedulingThread:
     # ------------------------------------------------------------------ other threads
 
     def exposition(self) -> bytes:
-        """Return the Prometheus metrics, including the request counts of the I/O process if that answers."""
+        """Return the Prometheus metrics.
+
+        The request counts of the I/O process are included if the I/O process responds.
+        """
         with contextlib.suppress(ApiError, TimeoutError):
             self.metrics.requests.show(*self.io.requests())
         return self.metrics.exposition()
 
     def _give_up(self) -> None:
-        """Exit because the session thread hangs. First finish the pending writes and release the lease."""
+        """Exit the process because the session thread is stuck.
+
+        First finish the pending writes and release the lease.
+        """
         self.io.stop(DRAIN_S)
         logging.shutdown()
         os._exit(FATAL)
@@ -272,8 +279,10 @@ class SchedulingThread:
 
 
 def step_back() -> None:
-    """Lower the priority of the calling thread permanently, below the other threads and the I/O process, if
-    permitted."""
+    """Permanently lower the CPU priority of the calling thread, if the system permits it.
+
+    The other threads and the I/O process then take precedence.
+    """
     if sys.platform != "linux":  # elsewhere a thread's id is no process id
         return
     thread = threading.get_native_id()

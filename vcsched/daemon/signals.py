@@ -1,8 +1,8 @@
 """What the process does on signals (spec 02 §2 no. 7, §19, W36).
 
-The first SIGTERM or SIGINT asks for an orderly end, a second one ends the process with status 1. SIGUSR1 and
-SIGUSR2 ask for a dump. Until the daemon has logged in, a dump signal is ignored: by default it would kill the
-process. Signals to end are not left to their default, either: the first process of a container would ignore them.
+The first SIGTERM or SIGINT asks for an orderly end, a second one ends the process with status 1. SIGUSR1 and SIGUSR2
+ask for a dump. A dump signal is ignored until the daemon has logged in, because the signal's default action would kill
+the process. SIGTERM and SIGINT need handlers too, because the first process of a container ignores them by default.
 """
 
 import asyncio

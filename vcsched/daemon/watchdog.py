@@ -1,16 +1,18 @@
-"""Detects that the session thread hangs. After ten seconds it logs the plugin and the line; later it ends the process.
+"""Detects that the session thread is stuck. After ten seconds the watchdog logs the plugin and the line of code. Later
+it ends the process.
 
-A plugin may loop forever. The lease would still be renewed and probes answered, so no standby would take over. A long
-session is not ended while it makes progress: it binds or evicts, or reaches a job or pod at which no earlier check has
-seen it. An endless loop soon stops reaching new ones.
+A plugin may loop forever. The lease would still be renewed and probes answered, so no standby would take over.
+
+A long session is not ended while it makes progress. Progress is a bind, an eviction, or work on a job or pod that no
+earlier check has seen. An endless loop soon stops reaching new jobs and pods.
 
 Code such as a very slow regular expression may also keep all other threads from running. Then no signal handler runs,
-and no other process can kill a container's first process. So a timer of the interpreter ends the process unless the
-watchdog thread restarts it in time.
+and no other process can kill a container's first process. So a timer of the interpreter ends the process, unless the
+watchdog thread restarts the timer in time.
 
-Time is measured by counting checks a second apart, not with a clock, so that a process that was suspended for some
-seconds does not count as hanging. One that was suspended for more than `BLOCKED` checks is ended by the timer; by then
-it has lost its lease.
+Time is measured by counting checks that are a second apart, not with a clock. So a process that was suspended for some
+seconds does not count as stuck. The timer does end a process that was suspended for more than `BLOCKED` checks, but
+such a process has already lost its lease.
 """
 
 import faulthandler
@@ -42,10 +44,10 @@ That is less than the 25 s within which SIGTERM must take effect.
 
 
 class Watchdog:
-    """Detects that the thread that calls `work` and `rest` hangs.
+    """Detects that a thread is stuck. The watched thread is the one that calls `work` and `rest`.
 
-    `hangs()` is called once, from the watchdog's thread, after `limit_s` seconds of work without progress (0: never).
-    Progress means that `progress()` returns a value that it has not returned since the last call of `work`.
+    After `limit_s` seconds of work without progress, the watchdog's own thread calls `hangs()` once. A `limit_s` of 0
+    means never. Progress means that `progress()` returns a value that has not been seen since the last call of `work`.
     """
 
     def __init__(
@@ -120,7 +122,10 @@ class Watchdog:
         self._unwind()
 
     def _wind_up(self) -> None:
-        """Restart the interpreter's timer, which expires if no thread of ours can run."""
+        """Restart the interpreter's timer, which ends the process when it expires.
+
+        The timer expires only if the watchdog thread cannot run.
+        """
         if self._limit and not self._ends:
             faulthandler.dump_traceback_later(BLOCKED * self._look_s, exit=True)
 
@@ -130,7 +135,10 @@ class Watchdog:
 
 
 def progress_of(cache: SchedulerCache) -> Hashable:
-    """Return how far the session thread has got. It reads only single values, so any thread may call it."""
+    """Return a value that shows how far the session thread has got.
+
+    Any thread may call this function, because it only reads single values.
+    """
     state = cache.cluster_state
     job = state.jobs.get(key := state.job_in_turn)
     return cache.binder.sent, cache.evictor.sent, len(state.tasks), key, len(job.pending) if job is not None else 0

@@ -1,6 +1,7 @@
 """Authenticates requests to the history.
 
-Only the scheduler may ask, because the history trusts the namespaces that a request names.
+Only the scheduler may ask, because each request states which namespaces its caller may see, and the history trusts that
+statement.
 """
 
 import time

@@ -1,7 +1,8 @@
 """The answers of the history, with their routes and query parameters.
 
-The scheduler serves the routes beside `/jobs`, and on the page's port below `/api`. It refuses as it does for `/jobs`,
-and answers 400 for a bad parameter, 501 if it has no `--history-url`, and 503 if the history or its database is down.
+The scheduler serves these routes on the same port as `/jobs`, and below `/api` on the web page's port. Access is
+checked as for `/jobs`. Further errors are 400 for a bad parameter, 501 if the scheduler has no `--history-url`, and 503
+if the history or its database is down.
 
 Times are Unix seconds. `since` and `until` bound a period, by default from the oldest record to now. The *filters* are
 `namespace`, `queue`, `user` and `selector` (on labels). An empty parameter counts as absent. Only the jobs of
@@ -27,8 +28,11 @@ class Part(msgspec.Struct, rename="camel", kw_only=True):
 
 
 class Gap(Part, kw_only=True):
-    """A period in which jobs may have come and gone unrecorded. `until` is None while it lasts. `cause` is a clause,
-    such as "the history was not running"."""
+    """A period in which the history may have missed jobs.
+
+    - `until`: None while the gap lasts.
+    - `cause`: a clause, such as "the history was not running".
+    """
 
     since: float
     until: float | None
@@ -38,8 +42,9 @@ class Gap(Part, kw_only=True):
 class Answer(Part, tag_field="formatVersion", tag=ANSWER, kw_only=True):
     """The base class of the history's answers, which says how complete the records are.
 
-    `gaps` are the gaps that overlap the period. Records before `recorded_since` are incomplete. With
-    `temporary_storage`, all records are lost when the history's pod is replaced.
+    - `gaps`: the gaps that overlap the requested period.
+    - `recorded_since`: records before this time are incomplete.
+    - `temporary_storage`: all records are lost when the history's pod is replaced.
     """
 
     gaps: list[Gap]
@@ -48,10 +53,11 @@ class Answer(Part, tag_field="formatVersion", tag=ANSWER, kw_only=True):
 
 
 class Measured(Part, kw_only=True):
-    """The measured GPU load of a job or a group of jobs. The fields are absent if there are no readings.
+    """The measured GPU load of a job or a group of jobs. The fields are absent if there are no measurements.
 
-    `measured_gpu_hours` are the GPU-hours that have readings, and `gpu_utilization` is their mean in percent.
-    `idle_gpu_hours` are those in which a whole job was idle.
+    - `measured_gpu_hours`: the GPU-hours for which there are measurements.
+    - `gpu_utilization`: the mean utilisation in those hours, in percent.
+    - `idle_gpu_hours`: the GPU-hours in which a whole job was idle.
     """
 
     measured_gpu_hours: float | msgspec.UnsetType = msgspec.UNSET
@@ -78,10 +84,15 @@ class GpuLoads(Answer, kw_only=True):
 
 
 class Job(Measured, kw_only=True):
-    """One job, with `kind` and `name` as `vcsched jobs` prints them.
+    """One job in the history.
 
-    `reason` is why it waits or how it ended, in a word or two (OOMKilled, DeadlineExceeded, Error), and `message` the
-    same as a sentence. `pods`, `gpus` and `cpus` are its size; the hours cover its whole life. `user` may be "".
+    - `kind`, `name`: as `vcsched jobs` prints them.
+    - `reason`: why the job waits or how it ended, in a word or two, such as OOMKilled, DeadlineExceeded or Error.
+    - `message`: the same as a sentence.
+    - `pods`, `gpus`, `cpus`: the job's size.
+    - `user`: may be "".
+
+    The fields that count hours cover the job's whole life.
     """
 
     uid: str
@@ -107,11 +118,15 @@ class Job(Measured, kw_only=True):
 
 
 class JobPage(Answer, kw_only=True):
-    """One page of `/history/jobs`: the jobs that existed and had not ended at some time of the period.
+    """One page of `/history/jobs`: the jobs that were unfinished at some time in the period.
 
-    Those that have not ended come first, then the others by their end, latest first. Parameters: the period, the
-    filters, `state` (some of `STATES`, with commas), `search` (a part of the name), `limit` (default 200, at most
-    2,000) and `after` (the `next` of the page before, which is "" on the last page).
+    Jobs that have not ended come first. The others follow by end time, latest first. The parameters are the period, the
+    filters, and:
+
+    - `state`: some of `STATES`, separated by commas.
+    - `search`: a substring of the name.
+    - `limit`: the page size; 200 by default, at most 2,000.
+    - `after`: the field `next` of the previous page. `next` is "" on the last page.
     """
 
     jobs: list[Job]
@@ -119,8 +134,12 @@ class JobPage(Answer, kw_only=True):
 
 
 class Run(Part, kw_only=True):
-    """One pod's time on a node. `reason` is "" while it runs, and then Completed, Evicted, Deleted, Unknown or the
-    kubelet's, such as OOMKilled. `task` is its number in an array."""
+    """One pod's time on a node.
+
+    - `reason`: "" while the pod runs. Afterwards it is Completed, Evicted, Deleted, Unknown, or a reason from the
+      kubelet such as OOMKilled.
+    - `task`: the pod's task number in an array.
+    """
 
     pod: str
     task: int | None = None
@@ -137,14 +156,14 @@ class Run(Part, kw_only=True):
 class Entry(Part, kw_only=True):
     """One entry in a job's timeline.
 
-    `what` is submitted, waiting, started, failure, evicted, disrupted, idle, suspended or ended. `message` is the full
-    description, to be printed after `what`.
-
-    An eviction has its cause in `reason`. Its `beneficiary` is the "namespace/name" of the job that it made room for,
-    "another job" if the caller may not see that, or "" if there was none.
-
-    A failure, and an end that a failure caused, lists the pods that failed first in `failed_pods` and describes them in
-    `failure_text`. The message of such an end is `before_failure` followed by `failure_text`.
+    - `what`: submitted, waiting, started, failure, evicted, disrupted, idle, suspended or ended.
+    - `message`: the full description, to be printed after `what`.
+    - `reason`: for an eviction, the cause.
+    - `beneficiary`: for an eviction, the "namespace/name" of the job that got the resources. It is "another job" if the
+      caller may not see that job, and "" if there was no such job.
+    - `failed_pods`: for a failure, or an end that a failure caused, the pods that failed first.
+    - `failure_text`: a description of those pods' failure.
+    - `before_failure`: for an end that a failure caused, the start of `message`. The rest is `failure_text`.
     """
 
     at: float
@@ -160,11 +179,15 @@ class Entry(Part, kw_only=True):
 class Timeline(Answer, kw_only=True):
     """The answer to `/history/job?namespace=…&name=…`: the timeline of the latest job of that name, or 404.
 
-    `kind` (in any case) narrows the choice, and `uid` can replace `name`. `runs` has the first 1,000 of `run_count`.
+    The parameter `kind`, in upper or lower case, narrows the choice. The parameter `uid` can replace `name`. `runs` has
+    the first 1,000 runs, and `run_count` counts all.
 
-    `outcome` is set if the job belongs to a workflow or to an owner of an unknown kind, and sums up all jobs of that
-    owner. It is a job that has not ended, or else the first that has not completed. If all have completed, it is `job`,
-    but in the state Failed if any of their pods has failed.
+    `outcome` is set if the job belongs to a workflow or to an owner of an unknown kind. It is the one job that stands
+    for the result of all that owner's jobs:
+
+    - a job that has not ended, if there is one;
+    - or else the first job that has not completed;
+    - or else `job` itself, with the state Failed if a pod of any of the jobs has failed.
     """
 
     job: Job
@@ -182,13 +205,18 @@ class Bucket(Part, kw_only=True):
 
 
 class UsageRow(Measured, kw_only=True):
-    """The sums of one group. `keys` has its value for each grouping, and `key` has them joined by ", ". A value is ""
-    for jobs without a user or the label, and for pods without GPUs.
+    """The usage of one group of jobs, such as a queue's.
 
-    Hours are clipped to the period, and lost hours are the part of them that evictions discarded. `jobs` counts as
-    `JobPage` does. The waits, from submission to first start, are those of the `started` jobs that first started in
-    the period. Hours lost to hardware are a part of the lost ones: those of pods on a failed node or device, and of the
-    pods of their gang that ended with them.
+    - `keys`: the group's value for each grouping. A value is "" for jobs without a user or without the label, and for
+      pods without GPUs.
+    - `key`: the same values, joined by ", ".
+    - `jobs`: the number of jobs, counted as in `JobPage`.
+    - `gpu_hours`, `cpu_hours`: the hours that fall within the period.
+    - `lost_…_hours`: how many of those hours were discarded by evictions.
+    - `hardware_lost_…_hours`: how many of the lost hours are due to a failed node or device. This includes the other
+      pods of the gang that ended at the same time.
+    - `started`: the number of jobs that first started in the period.
+    - `mean_wait_seconds`, `max_wait_seconds`: the time from submission to first start, for the `started` jobs.
     """
 
     key: str
@@ -208,13 +236,17 @@ class UsageRow(Measured, kw_only=True):
 
 
 class Usage(Answer, kw_only=True):
-    """`/history/usage`: sums by group, most GPU-hours first, running jobs included.
+    """The answer to `/history/usage`: usage by group, most GPU-hours first. Running jobs are included.
 
-    Parameters: the period, the filters, `by`, `gpuType`, `step` and `csv`. `by` is queue (the default), namespace,
-    user, gpu-type or label:KEY, or up to five of them with commas between. With `step`, every row has a bucket for each
-    `step` seconds from `since`, at most 400. With `gpuType`, only the pods count that had GPUs of that type. A job
-    counts for each type on which it ran in the period. With `csv=true`, the field `csv` has the output of `-o csv`.
-    `complete` says that the period has ended, has no gap, and does not begin before `recorded_since`.
+    The parameters are the period, the filters, and:
+
+    - `by`: queue (the default), namespace, user, gpu-type or label:KEY. Up to five can be combined with commas.
+    - `step`: gives every row a bucket for each `step` seconds from `since`, at most 400 buckets.
+    - `gpuType`: count only the pods that had GPUs of this type.
+    - `csv=true`: the field `csv` gets the output of `-o csv`.
+
+    A job counts for each GPU type on which it ran in the period. `complete` says that the period has ended, has no gap,
+    and does not begin before `recorded_since`.
     """
 
     by: str
@@ -238,7 +270,8 @@ class Role(Part, kw_only=True):
 class ExportedJob(Part, kw_only=True):
     """A job as `replay` needs it.
 
-    `run_seconds` counts from its start, or from its restart after its last eviction. It is None if it never started.
+    `run_seconds` counts from the job's start, or from the restart after the job's last eviction. `run_seconds` is None
+    if the job never started.
     """
 
     uid: str
@@ -259,8 +292,9 @@ class ExportedJob(Part, kw_only=True):
 class Export(Answer, kw_only=True):
     """`/history/export`: what `replay` needs. Parameters, order and paging are those of `JobPage`.
 
-    The first page has the cluster's present Nodes and Queues, for `msgspec.convert` to those of `kube.objects`. Jobs
-    have no tolerations, so nodes have no taints, and the tainted nodes of the control plane are left out.
+    The first page has the cluster's current Nodes and Queues, which `msgspec.convert` can turn into the types of
+    `kube.objects`. Exported jobs have no tolerations, so nodes are exported without taints. Tainted control plane nodes
+    are left out.
     """
 
     jobs: list[ExportedJob]

@@ -1,4 +1,7 @@
-"""An answer to `/history/usage` as CSV, with the part of its period that it covers. `usage` and the page share it."""
+"""Formats an answer to `/history/usage` as CSV, including how much of the requested period was recorded.
+
+`vcsched usage` and the web page share this code.
+"""
 
 import csv
 import io
@@ -23,7 +26,7 @@ _MOST_NAMED = 20  # spreadsheets and CSV readers limit the length of a cell
 
 
 class Coverage:
-    """The part of the requested period that a usage answer covers, and the parts that are missing.
+    """Which times of the requested period a usage answer covers, and which times are missing.
 
     `asked` has the request's parameters `since` and `until`, which may lie in the future.
     """
@@ -74,7 +77,10 @@ def gaps_text(count: int) -> str:
 
 
 def _inert(text: str) -> str:
-    """Return text with an apostrophe wherever a spreadsheet would see a formula, also after a `;` or a tab."""
+    """Return text that a spreadsheet will not run as a formula.
+
+    An apostrophe is inserted wherever a formula could begin, including after a `;` or a tab.
+    """
     return re.sub(r"""(^|[;\t])(?=[\s"]*[-+=@])""", r"\1'", printable(text))
 
 

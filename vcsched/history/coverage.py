@@ -9,7 +9,8 @@ NOT_OVER = "the period has not ended"
 
 
 def missing_parts(since: float, until: float, *, recorded: tuple[float, float], gaps: Iterable[Gap]) -> list[Gap]:
-    """Return the gaps and what lies outside the `recorded` times, clipped to a period and in order of their starts.
+    """Return the intervals between `since` and `until` that have no records, sorted by start. These are the `gaps`, and
+    the times outside `recorded`.
 
     A history that was erased looks like a new one, so the time before its first record always counts as missing.
     """

@@ -1,9 +1,9 @@
 """Deletes finished jobs some time after their end, if an administrator has asked for that.
 
 Only shelved jobs are candidates, so all their pods have ended and no job waits for them. Nothing is remembered between
-two passes: the database says that a job is recorded and when it ended, and the API server that it is still the same.
-
-A job stays while it or one of its parts owns a PersistentVolumeClaim, which Kubernetes would delete with it.
+passes. The database says whether a job is recorded and when it ended. The API server confirms that the job has not
+changed since. A job is kept if it, or an object that belongs to it, owns a PersistentVolumeClaim, because Kubernetes
+would delete the claim too.
 """
 
 import asyncio
@@ -43,7 +43,8 @@ class _Claims(msgspec.Struct):
 class Deleter:
     """Deletes jobs from the cluster `after_days` days after they have ended.
 
-    `shelf` returns the ended jobs, or None during a gap and until all of them are checked against the database.
+    `shelf` returns the ended jobs. It returns None while the cluster is not being observed, and until all ended jobs
+    have been checked against the database.
     """
 
     def __init__(self, client: Client, read: Read, shelf: Callable[[], EndedJobs | None], after_days: int) -> None:
@@ -88,7 +89,10 @@ class Deleter:
         return {owner.uid for claim in claims for owner in claim.metadata.owner_references}
 
     async def _delete(self, resource: Resource, obj: Object) -> None:
-        """Delete an object with all that it owns, unless it has changed in a way that the watch has yet to show."""
+        """Delete an object and everything that it owns.
+
+        Do nothing if the object's state has changed since the watch last showed it.
+        """
         meta = obj.metadata
         raw = await self._client.get(path := resource.path(meta.namespace, meta.name))
         try:

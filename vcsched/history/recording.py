@@ -1,7 +1,7 @@
 """The two loops of the history: one collects changes, the other writes them. Neither waits for the other.
 
-A transaction has the changes together with the time up to which the cluster was observed. After a crash, the gap begins
-at that time.
+Each transaction stores the changes, and the time up to which the cluster was observed. After a crash, the gap in the
+records begins at that time.
 """
 
 import asyncio
@@ -66,7 +66,11 @@ class Recording:
         return "the database is unavailable" if self._outage else "" if self._observed else "the lists are incomplete"
 
     def unwritten_gap(self) -> str:
-        """Return the cause of a gap that the database cannot list, because writes fail or hang; or ""."""
+        """Return the cause of a current gap in the records that the database does not know about, because writes fail
+        or are stuck.
+
+        Return "" if there is none.
+        """
         hangs = self._busy_since is not None and time.time() - self._busy_since > HANGING_S
         return NO_DATABASE if self._outage or hangs else ""
 
@@ -112,8 +116,9 @@ class Recording:
             log.warning("a gap begins: %s", cause)
 
     async def _with_older(self, intake: Intake, batch: Batch, now: float) -> Batch:
-        """Add to a batch the records of some jobs that ended before the first lists, unless the database is falling
-        behind.
+        """Add records for some jobs that ended before the first lists to a batch.
+
+        Add none while the database is falling behind.
         """
         if intake.unchecked and self._outage is None and self._unwritten.size() < _FEW_UNWRITTEN:
             batch.add(await intake.check_some(now))

@@ -21,9 +21,11 @@ LOST_NODE = (REASON_NODE_LOST, "DeletionByPodGC")
 
 
 class RunRecord(msgspec.Struct, kw_only=True):
-    """One pod's time on a node, by the pod's uid. It `is_tracked` until the pod is deleted or shelved.
+    """The record of one pod's time on a node, keyed by the pod's uid.
 
-    The pods of one eviction have the same time in `evicted`, and lose their work from `lost_since` on.
+    - `is_tracked`: true until the pod is deleted or shelved.
+    - `evicted`: the time of the eviction. It is the same for all pods of one eviction.
+    - `lost_since`: an evicted pod loses the work that it did after this time.
     """
 
     uid: str
@@ -48,11 +50,17 @@ class RunRecord(msgspec.Struct, kw_only=True):
 
 
 class Reading(msgspec.Struct, kw_only=True):
-    """The load of one run's GPUs during a continuous period.
+    """The measured load of one pod's GPUs during a continuous period.
 
-    `busy_s` is the period's length times the mean utilisation, and `idle_s` the time in which the whole job or task was
-    idle. The other fields give the state at `until`: since when the job has been idle, when it was `warned` that it
-    would be ended `notice_s` later, and when its pods were marked to be `stopped`.
+    - `busy_s`: the period's length times the mean utilisation.
+    - `idle_s`: the time in which the whole job or array task was idle.
+
+    These fields give the state at `until`:
+
+    - `idle_since`: since when the job has been idle.
+    - `warned`: when the job was warned.
+    - `notice_s`: how long after the warning the job would be ended.
+    - `stopped`: when the job's pods were marked to be stopped.
     """
 
     run: str
@@ -83,7 +91,7 @@ class Failure(msgspec.Struct, frozen=True):
 
 
 class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
-    """The collector's working state for a job, which is stored so that it can continue after a restart.
+    """The collector's working state for a job, which is stored so that the collector can continue after a restart.
 
     Only the failures and `steps_of` are kept once the job's objects are gone.
     """
@@ -113,8 +121,12 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
 
 
 class JobRecord(msgspec.Struct, kw_only=True):
-    """One job. It `is_tracked` until its objects are deleted or shelved. `resumed` is its first start after its last
-    eviction, and `notes` are the entries of its timeline that its runs do not tell."""
+    """The record of one job.
+
+    - `is_tracked`: true until the job's objects are deleted or shelved.
+    - `resumed`: the time of the job's first start after its last eviction.
+    - `notes`: the timeline entries that cannot be derived from the records of the job's pods.
+    """
 
     uid: str
     namespace: str
@@ -155,9 +167,10 @@ def read_ending(stored: str) -> tuple[str, str]:
 
 
 class Batch(msgspec.Struct, kw_only=True):
-    """The changes of one transaction. None deletes a row.
+    """The changes of one transaction. A value of None deletes the row.
 
-    `objects` has Nodes and Queues by "Kind/name". `seen` is the time up to which the cluster was observed.
+    - `objects`: Nodes and Queues, by "Kind/name".
+    - `seen`: the time up to which the cluster was observed.
     """
 
     jobs: dict[str, JobRecord | None] = {}

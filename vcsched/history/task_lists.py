@@ -14,7 +14,7 @@ def ranges_of(numbers: Iterable[int]) -> list[str]:
 def failed_tasks_text(tasks: Iterable[int]) -> str:
     """Return a hint with the `--array` option that submits these tasks again, or "" for none.
 
-    One task is `5-5`, as `5` would be a count.
+    A single task is written as `5-5`, because `5` would mean five tasks.
     """
     listed = ",".join(ranges_of(tasks))
     return listed and f"failed tasks: --array {listed}" + f"-{listed}" * listed.isdigit()

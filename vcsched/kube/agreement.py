@@ -3,7 +3,8 @@
 While the number changes, replicas with the old and the new number run side by side, and their hash rings assign some
 nodes differently. So the number in force is stored in a separate Lease, which each replica reads whenever it renews its
 own lease. A replica that reads a number other than its own exits. A replica that writes a new number waits for a whole
-lease duration before it starts. By then every other replica has read the number, or its fence has blocked its requests.
+lease duration before it starts. By then every other replica has read the number, or has had all its API requests
+blocked (`http.fence`).
 
 The youngest pod decides the number. An older pod that restarts adopts the stored number, whatever its environment says.
 
@@ -31,7 +32,7 @@ _UNSAID = datetime.min.replace(tzinfo=UTC)
 
 
 class Agreement:
-    """What one replica knows about the number of schedulers; `count` is the one in force."""
+    """One replica's view of the agreed number of schedulers. `count` is the number in force."""
 
     def __init__(self, client: Client, settings: LeaseSettings, member: Member) -> None:
         self.count = member.count

@@ -1,8 +1,9 @@
 """Tokens that tell vcsched who is calling, and that the API server does not accept as a login.
 
-The API server issues tokens only for ServiceAccounts. So a user requests one for the account `ACCOUNT`, which has no
-rights, and writes their own identity into its audiences. The chart's admission policy refuses a request that names
-anybody else. The scheduler then asks RBAC about that identity, exactly as it would about the owner of a login token.
+The API server issues tokens only for ServiceAccounts. So a user requests a token for the ServiceAccount `ACCOUNT`,
+which has no rights. The user writes their own identity into the token's audiences. The chart's admission policy refuses
+a request that names anybody else. The scheduler then asks RBAC about that identity, exactly as it would about the owner
+of a login token.
 """
 
 import base64
@@ -22,7 +23,10 @@ User = Mapping[str, Any]
 
 
 class Claims(msgspec.Struct):
-    """What a token says about itself. It is true only if a TokenReview accepts the token."""
+    """The unverified claims of a JSON web token.
+
+    They can be trusted only after a TokenReview has accepted the token.
+    """
 
     aud: list[str] | str = ""
     iat: float = 0.0

@@ -13,6 +13,8 @@ def generated_name(uid: str) -> str:
 
 
 def is_generated(group: str, meta: ObjectMeta) -> bool:
-    """Return whether a PodGroup has the name that is made from the uid of a pod or of its owner."""
+    """Return whether the PodGroup name `group` was generated from the uid of the object `meta`, or from the uid of one
+    of the object's owners.
+    """
     uid = group.removeprefix(_PREFIX)
     return uid != group and (uid == meta.uid or any(owner.uid == uid for owner in meta.owner_references))

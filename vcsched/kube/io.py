@@ -49,9 +49,14 @@ _DELIVERY_S = 1.0  # how long the last results may take to reach the session sid
 class IO:
     """The I/O side of the scheduler: runs watches, writes and leader election on its own event loop.
 
-    The constructor reads the credentials and may raise `LoginError`. Only bound pods and pods of the schedulers in
-    `own_names` are passed on. `on_lost()` is called on the loop when the lease is lost, after the fence has been shut.
-    Methods that may wait long take `stopped`, an event that ends the wait. `alive` is passed to the `Election`.
+    The constructor reads the credentials and may raise `LoginError`. Some of its arguments:
+
+    - `own_names`: scheduler names. A pod reaches the session thread only if it is bound or names one of these
+      schedulers.
+    - `on_lost()`: called on the loop when the lease is lost, after all API requests have been blocked.
+    - `alive`: passed to the `Election`.
+
+    Methods that may wait long take `stopped`, an event that ends the wait.
     """
 
     def __init__(
@@ -109,8 +114,9 @@ class IO:
         return self._wait(queues.ensure_queue(self._client, name, reclaimable), stopped)
 
     def missing_rights(self, kinds: Iterable[type[Object]]) -> list[str]:
-        """Return the RBAC permissions that the scheduler lacks, as texts for the log. Where a missing permission has an
-        alternative, make the writer use that instead.
+        """Return the RBAC permissions that the scheduler lacks, as texts for the log.
+
+        If another permission can replace a missing one, also tell the writer to use the alternative request.
         """
         gaps = self.call(probe.review(self._client, kinds))
         for right in gaps.avoidable:

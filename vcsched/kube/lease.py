@@ -1,10 +1,10 @@
 """Leader election with a Lease object: only one scheduler is active at a time.
 
-The protocol is the one of Kubernetes' own components, so that a replica of Volcano and one of ours, or two of
-ours, exclude each other: a holder renews; a candidate that saw the same record unchanged for the duration that
-the record states, by its own clock, takes over. A holder that cannot renew within the deadline shuts the fence, so that
-none of its decisions are written any more. On a clean stop the Lease is released, so that the next leader need not
-wait. Spec 02 §3, W36.
+The protocol is that of Kubernetes' own components, so replicas of Volcano and of vcsched all exclude each other. The
+holder renews the Lease regularly. A candidate takes over when the Lease has stayed unchanged for the lease duration,
+measured by the candidate's own clock. A holder that cannot renew within the deadline blocks its own API requests
+(`http.fence`), so that none of its decisions are written any more. On a clean stop the Lease is released, so that the
+next leader need not wait. Spec 02 §3, W36.
 """
 
 import asyncio
@@ -32,11 +32,11 @@ _JITTER = 1.2
 
 
 class Election:
-    """This replica's part in leader election. With an `agreement`, it leads only while the agreed number of schedulers
-    is unchanged.
+    """Runs leader election for this replica.
 
-    `alive` returns once the main scheduler process has answered a ping. The lease is neither acquired nor renewed
-    without that answer, so a frozen main process loses the lease even though the I/O process runs.
+    - `agreement`: if given, the replica leads only while the agreed number of schedulers is unchanged.
+    - `alive`: returns once the main scheduler process has answered a ping. The lease is neither acquired nor renewed
+      without that answer. So a frozen main process loses the lease, even though the I/O process still runs.
     """
 
     def __init__(
@@ -89,7 +89,7 @@ class Election:
         log.info("acquired the lease as %s", settings.identity)
 
     async def hold(self) -> None:
-        """Renew the lease regularly. If that fails for too long, shut the fence and return."""
+        """Renew the lease regularly. If renewal fails for too long, block all API requests and return."""
         settings = self._settings
         gate = self._client.fence
         while True:

@@ -22,7 +22,7 @@ from vcsched.kube.objects.base import Quantities
 
 
 class Upsert(msgspec.Struct, gc=False):
-    """An object was added or one of its read fields changed; the kind is the object's type."""
+    """An object was added, or a field that the scheduler uses has changed. The object's Python type gives its kind."""
 
     obj: Any
 
@@ -60,10 +60,13 @@ class Unwatched(msgspec.Struct, gc=False):
 
 
 class Wrote(msgspec.Struct, gc=False):
-    """The result of the write with the number `no`.
+    """The result of a write.
 
-    `status` is the HTTP status, or 0 without a response. `obj` is the object in a 2xx response. `seconds` is the time
-    from the first try to the end. `ended` is a unix time, or 0 if the write was never tried.
+    - `no`: the number of the write.
+    - `status`: the HTTP status, or 0 without a response.
+    - `obj`: the object in a 2xx response.
+    - `seconds`: the time from the first try to the end.
+    - `ended`: the unix time of the end, or 0 if the write was never tried.
     """
 
     no: int
@@ -84,7 +87,10 @@ class Question(msgspec.Struct, gc=False):
 
 
 class Measured(msgspec.Struct, gc=False):
-    """The loads that a source of metrics has reported, by node name. A thread of the daemon puts them on the link."""
+    """The node loads that a monitoring system has reported, by node name.
+
+    A thread of the daemon puts this message on the link.
+    """
 
     loads: dict[str, Any]
 
@@ -92,8 +98,9 @@ class Measured(msgspec.Struct, gc=False):
 class NodePool(msgspec.Struct, gc=False, array_like=True):
     """A Karpenter NodePool or, if `name` is empty, all node groups of the Cluster Autoscaler.
 
-    `version` changes with the NodePool's spec or the groups' maximum sizes. `labels` has the values that the pool's
-    nodes can get; an empty list means that they lack the label.
+    - `version`: changes when the NodePool's spec or the groups' maximum sizes change.
+    - `labels`: for each label key, the values that the pool's nodes can get. An empty list means that the nodes lack
+      the label.
     """
 
     name: str = ""
@@ -104,9 +111,13 @@ class NodePool(msgspec.Struct, gc=False, array_like=True):
 
 
 class Autoscalers(msgspec.Struct, gc=False, tag=True, array_like=True):
-    """The node autoscalers that are detected. `labels` has the values that they are known to give to nodes. `claims`
-    counts the nodes of each NodePool, also ordered ones. `groups` counts the ready nodes of each node group that
-    can change its size, and `growing` names those that await more."""
+    """The node autoscalers that have been detected.
+
+    - `labels`: the label values that the autoscalers are known to give to nodes.
+    - `claims`: the number of nodes in each NodePool, including nodes that are only ordered.
+    - `groups`: the number of ready nodes in each node group that can change its size.
+    - `growing`: the names of the node groups that are waiting for more nodes.
+    """
 
     names: tuple[str, ...] = ()
     pools: tuple[NodePool, ...] = ()
@@ -117,8 +128,11 @@ class Autoscalers(msgspec.Struct, gc=False, tag=True, array_like=True):
 
 
 class ScaleUpAnswer(msgspec.Struct, gc=False, tag=True, array_like=True):
-    """An autoscaler's report that it has ordered (`is_purchase`) or refused a node for a pod. `pod` is its namespace
-    and uid, and `at` a unix time.
+    """An autoscaler's report that it has ordered or refused a node for a pod.
+
+    - `pod`: the pod's namespace and uid.
+    - `at`: the unix time of the report.
+    - `is_purchase`: true if the node was ordered, false if it was refused.
     """
 
     pod: tuple[str, str]
@@ -153,7 +167,10 @@ class Condition(msgspec.Struct, frozen=True, gc=False):
 
 
 class Bind(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Bind a pod: POST pods/NAME/binding with the UID as precondition. `annotations` overlay the pod's."""
+    """Bind a pod: POST pods/NAME/binding with the UID as precondition.
+
+    `annotations` are merged into the pod's annotations.
+    """
 
     no: int
     namespace: str
@@ -165,10 +182,13 @@ class Bind(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class Evict(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Evict a pod: conditions, pod event, then DELETE with UID precondition; NotFound is success.
+    """Evict a pod: write its conditions, record an Event, then DELETE the pod with its UID as a precondition.
 
-    With `lost_node`, the pod is ended without its kubelet, provided that this node is still not ready.
-    `grace_s` replaces its grace period.
+    NotFound counts as success.
+
+    - `lost_node`: the name of an unreachable node. If that node is still not ready, the pod is deleted without waiting
+      for the kubelet.
+    - `grace_s`: replaces the pod's grace period.
     """
 
     no: int
@@ -193,10 +213,10 @@ class PodStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class PodGroupStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set the status, our own annotations and, if one is given, the queue of a PodGroup; the rest stays.
+    """Set the status of a PodGroup, vcsched's own annotations and, if given, the queue. Other fields stay unchanged.
 
-    `said` has the types of the conditions that have changed. The other conditions are included because a patch replaces
-    the whole list.
+    `said` has the types of the conditions that have changed. The unchanged conditions are included too, because a patch
+    replaces the whole list.
     """
 
     no: int
@@ -251,10 +271,13 @@ class SelectNode(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class ReserveClaim(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Reserve a ResourceClaim for `pods` (name, uid), and write its `allocation` if one is given.
+    """Reserve a ResourceClaim for some pods.
 
-    With `requests` the claim is first created, for the extended resources of the one pod. `mappings` (container,
-    resource, request) is then written to that pod's status.
+    - `pods`: the name and uid of each pod.
+    - `allocation`: if given, it is written to the claim too.
+    - `requests`: if given, the claim is first created with these requests. Such a claim covers the extended resources
+      of a single pod.
+    - `mappings`: entries (container, resource, request) that are written to the status of that single pod.
     """
 
     no: int
@@ -289,7 +312,11 @@ class RemoveGate(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class SwapIntents(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set the bind intents of a node to `value`. Ends with status 409 unless they are still `expected`."""
+    """Set a node's annotation of bind intents to `value`. A bind intent is a shard's announcement that it will bind a
+    pod.
+
+    The write fails with status 409 unless the annotation still equals `expected`.
+    """
 
     no: int
     name: str
@@ -300,11 +327,11 @@ class SwapIntents(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class LockNode(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Lock a node for a device plugin by setting its annotation `key` to `value`, which is `time` or
-    `time,namespace,name`.
+    """Lock a node for a device plugin, by setting the node's annotation `key` to `value`.
 
-    The write fails with status 409 while the annotation has another value that is at most five minutes older. With
-    `releases`, the annotation is removed instead, if it still equals `value`.
+    `value` is `time` or `time,namespace,name`. The write fails with status 409 if another lock exists that is at most
+    five minutes older than `value`. With `releases`, the write unlocks the node instead: the annotation is removed if
+    it still equals `value`.
     """
 
     no: int
@@ -344,8 +371,10 @@ class WriteConfigMap(msgspec.Struct, gc=False, tag=True, tag_field="message_type
 
 
 class SetRequestPod(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Create a request pod, which asks an autoscaler for a node, unless it exists, and mark it as unschedulable. If
-    `manifest` is None, delete the pod.
+    """Create or delete a request pod, which is a pod that makes an autoscaler add a node.
+
+    The pod is created from `manifest` unless it exists, and is marked as unschedulable. If `manifest` is None, the pod
+    is deleted.
     """
 
     no: int
@@ -358,7 +387,11 @@ FeatureWrite = RemoveGate | SwapIntents | LockNode | SetStatus | ReadConfigMap |
 
 
 class Event(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Record an Event; unnumbered, aggregated, dropped when the buffer is full (spec 02 §17)."""
+    """Record a Kubernetes Event (spec 02 §17).
+
+    Unlike other writes, it has no number. Repeated Events are aggregated, and new Events are dropped while the buffer
+    is full.
+    """
 
     about: Reference
     type: str  # "Normal" or "Warning"

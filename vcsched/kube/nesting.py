@@ -16,8 +16,11 @@ _ESCAPE = re.compile(rb"(\\\\|\\ud[89ab]\w\w\\ud[c-f]\w\w)|\\ud[89a-f]\w\w", re.
 
 
 def read_nested[T](read: Callable[[bytes | msgspec.Raw], T], raw: bytes | msgspec.Raw) -> T:
-    """Return `read(raw)`. If that runs out of stack, read again with null for all that lies below `KEPT_LEVELS`.
-    Invalid characters are replaced, as Go's decoder does."""
+    """Decode JSON with `read(raw)`, repairing the JSON if necessary.
+
+    If decoding overflows the stack, values nested deeper than `KEPT_LEVELS` are replaced by null. Invalid characters
+    are replaced too, as Go's decoder does.
+    """
     try:
         return _read_pruned(read, raw)
     except msgspec.DecodeError, UnicodeDecodeError:

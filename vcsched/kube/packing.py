@@ -8,8 +8,9 @@ _LONGEST_SAMPLE = 4096
 
 
 class Packer:
-    """Compresses objects of one kind. The first object serves as the zlib dictionary for all, since they have most text
-    in common.
+    """Compresses objects of one kind.
+
+    Objects of one kind share most of their text, so the first object serves as the zlib dictionary for all.
     """
 
     def __init__(self) -> None:

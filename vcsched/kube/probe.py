@@ -1,6 +1,7 @@
-"""Queries the server's version and our rights once at start, so that missing rights are logged.
+"""Queries the API server's version and the scheduler's RBAC permissions, once at startup.
 
-An administrator learns of them at the start, and the writer sends no patch that is known to be forbidden.
+Missing permissions are logged, so that an administrator learns of them early. The writer also uses the result to avoid
+patches that are known to be forbidden.
 """
 
 import asyncio
@@ -48,8 +49,10 @@ _GET_PODGROUP = PATCH_PODGROUP._replace(verb="get")
 
 
 class Gaps(NamedTuple):
-    """The RBAC permissions that the scheduler lacks. `missing` has, as text, those without which something fails.
-    `avoidable` has those for which the scheduler has a permitted alternative.
+    """The RBAC permissions that the scheduler lacks.
+
+    - `missing`: the permissions without which something fails, as text.
+    - `avoidable`: the permissions for which the scheduler has a permitted alternative.
     """
 
     missing: list[str]

@@ -39,8 +39,9 @@ def field(number: int, value: bytes | str | int) -> bytes:
 
 
 def merged(body: bytes, addition: bytes) -> bytes:
-    """Append encoded fields to the object inside a Kubernetes protobuf body. When that is decoded, the added fields
-    extend lists and replace scalars.
+    """Append encoded fields to the object inside a Kubernetes protobuf body.
+
+    When the body is decoded, the added fields extend lists and replace scalars.
     """
     envelope = fields(body.removeprefix(MAGIC))
     return MAGIC + b"".join(field(number, value + addition if number == 2 else value) for number, value in envelope)

@@ -1,6 +1,7 @@
 """The queues that must exist: `root`, and the default queue (spec 02 §12).
 
-They are made before the first session, and made again when somebody deletes them: their jobs would wait for ever.
+These queues are created before the first session. They are created again if somebody deletes them, because their jobs
+would otherwise wait for ever.
 """
 
 import asyncio
@@ -38,9 +39,11 @@ async def ensure_queue(
 
 
 async def has_foreign_controller(client: Client, name: str) -> bool:
-    """Return whether a controller that is not ours has set the state of a queue, as Volcano's controller manager does.
+    """Return whether a controller other than vcsched's, such as Volcano's controller manager, has set the state of a
+    queue.
 
-    The names under which Volcano writes differ between its releases, so ours and kubectl's are excluded instead.
+    Volcano's field manager names differ between releases. So any field manager counts, except those of vcsched and
+    kubectl.
     """
     try:
         queue = msgspec.json.decode(await client.get(KINDS[Queue].path("", name)))

@@ -62,10 +62,13 @@ async def _owner(client: Client, token: str) -> User | None:
 
 
 async def _named_user(client: Client, token: str, namespace: str) -> User:
-    """Return the user that a reviewed token of the caller account names.
+    """Return the user named in a token of the caller ServiceAccount (see `caller_tokens`). The token must have passed a
+    TokenReview.
 
-    Only the admission policy makes that name true. So the token is refused unless the policy denies a false name right
-    now, and unless it is short-lived: one that was forged while the policy was missing must not last.
+    Only the admission policy ensures that the name is true. So the token is refused unless both of these hold:
+
+    - The policy denies a token request with a false name right now.
+    - The token is short-lived, so that a token forged while the policy was missing soon expires.
     """
     claims = caller_tokens.claims_of(token)
     user = caller_tokens.named_user(claims.audiences)

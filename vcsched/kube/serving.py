@@ -1,4 +1,6 @@
-"""What the TLS ports of the scheduler, the controllers and the history share: the certificate, and who may scrape."""
+"""Shared code for the TLS ports of the scheduler, the controllers and the history: the server certificate, and the
+check of who may scrape metrics.
+"""
 
 import asyncio
 import logging
@@ -23,7 +25,8 @@ _REVIEW_S = 3.0
 
 
 def tls_context(folder: str) -> ssl.SSLContext:
-    """Return a server context with `tls.crt` and `tls.key` of a folder, or for "" with a new self-signed certificate.
+    """Return a server TLS context with the files `tls.crt` and `tls.key` in `folder`. If `folder` is "", use a new
+    self-signed certificate.
 
     The files are read for each new connection, so a rotated Secret needs no restart. Raises `OSError`.
     """
@@ -93,8 +96,9 @@ def _self_signed() -> bytes:
 class Scrapers:
     """Authorizes requests for /metrics by their bearer token. `may_scrape` asks the API server about a token.
 
-    The cache holds the time at which each token was last accepted, and a token is reviewed again after `_CACHED_S`.
-    While the API server does not answer, it stays accepted for `_OUTAGE_S`, since metrics are needed most then.
+    The cache holds the time at which each token was last accepted. A token is reviewed again after `_CACHED_S`. While
+    the API server does not answer, an accepted token stays valid for `_OUTAGE_S`, since metrics matter most during an
+    outage.
     """
 
     def __init__(self, may_scrape: Callable[[str], Awaitable[bool]]) -> None:

@@ -20,13 +20,15 @@ PING = -1
 
 @dataclass(frozen=True)
 class Pace:
-    """The page size and the timeouts of a reflector, in seconds.
+    """The page size and the timeouts of a reflector. Times are in seconds.
 
-    A watch that is silent for `silence_s` counts as dead, since API servers send a bookmark every minute. `absent_s` is
-    the interval between checks for a kind that was never served, and `missed_s` the longest interval for a kind that
-    was. `gone_s` is how long a formerly served kind must be missing before its objects are dropped; an API server that
-    is starting answers 404 for custom resources for a moment. `throttled_s` is how long a page or a watch is retried
-    while the server answers 429, before the list starts over.
+    - `silence_s`: a watch that is silent for this long counts as dead. API servers send a bookmark every minute.
+    - `absent_s`: the interval between checks for a kind that was never served.
+    - `missed_s`: the longest interval between checks for a kind that was served before.
+    - `gone_s`: how long a formerly served kind must be missing before its objects are dropped. An API server that is
+      starting answers 404 for custom resources for a moment.
+    - `throttled_s`: how long a page or a watch is retried while the server answers 429. After that, the list starts
+      over.
     """
 
     page: int = 500

@@ -34,7 +34,10 @@ def documents(text: str, most_aliased: int = MOST_ALIASED) -> Iterator[Any]:
 
 
 def most_aliased_in_objects(text: str) -> int:
-    """Return the limit on aliases for the objects of a whole cluster, whose pods may share a template."""
+    """Return how many values the YAML aliases in `text` may expand to.
+
+    The limit suits a file with the objects of a whole cluster, whose pods may share a template.
+    """
     return MOST_ALIASED + 100 * len(text)
 
 

@@ -28,7 +28,7 @@ class CardObjects(DeviceObjects):
         slots: int = 10,
         mig: bool = False,
     ) -> Obj:
-        """Register vGPU cards with the ids `GPU-<node>-0` and so on; `memory` is that of each, in MiB."""
+        """Register vGPU cards with the ids `GPU-<node>-0` and so on; `memory` is the memory of each card, in MiB."""
         name, mode = node["metadata"]["name"], "mig" if mig else "hami-core"
         text = "".join(f"GPU-{name}-{index},{slots},{memory},NVIDIA-{model},true,{mode}:" for index in range(count))
         amounts = {keys.VGPU_NUMBER: count * slots, keys.VGPU_MEMORY: count * memory, keys.VGPU_CORES: count * 100}
@@ -48,7 +48,10 @@ class CardObjects(DeviceObjects):
         numa: Sequence[int] = (),
         networks: Sequence[int] = (),
     ) -> Obj:
-        """Register Ascend cards of HAMi with the ids `NPU-<node>-0` and so on. `numa` and `networks` are by card."""
+        """Register Ascend cards of HAMi with the ids `NPU-<node>-0` and so on.
+
+        `numa` and `networks` have one entry for each card.
+        """
         cards = []
         for index in range(count):
             card: Obj = {"id": f"NPU-{node['metadata']['name']}-{index}", "index": index, "count": 7, "type": model}

@@ -40,7 +40,8 @@ _LARGEST_BODY = 3 * 1024 * 1024  # the real server's limit
 class Settings:
     """The settings of a simulator.
 
-    Port 0 picks a free port. `history` is how many changes of each kind watches can replay.
+    Port 0 picks a free port. `history` is the number of changes that are kept for each kind, so that watches can
+    resume.
     """
 
     host: str = "127.0.0.1"
@@ -204,9 +205,9 @@ class ApiServer(Address):
         self.call(lambda simulation: simulation.load(listed))
 
     def fault(self, **rule: Any) -> Fault:
-        """Inject a fault with the given fields of `faults.Fault`, and return it.
+        """Make the server misbehave for certain requests. The arguments are the fields of `faults.Fault`.
 
-        Its `hits` counts the affected requests.
+        Return the new rule. The rule's `hits` counts the affected requests.
         """
         fault = Fault(**rule)
         return self.call(lambda simulation: simulation.faults.add(fault))

@@ -59,9 +59,10 @@ class DeviceObjects(StorageObjects):
         capacity: Mapping[str, Amount] | None = None,
         fields: Obj | None = None,
     ) -> Obj:
-        """Add the ResourceSlice of a pool with the devices `gpu-0` …, each with its `index`, a `uuid` and raw `fields`.
+        """Add a ResourceSlice for a pool of `count` devices, named `gpu-0`, `gpu-1` and so on.
 
-        The pool is named after its node. With the node "", all nodes can use it.
+        Each device has the attributes `index` and `uuid`, and the raw `fields`. By default, the pool is named after
+        `node`. If `node` is "", all nodes can use the pool.
         """
         pool, listed = pool or node or "network", []
         for index in range(count):
@@ -79,7 +80,7 @@ class DeviceObjects(StorageObjects):
         return self._object(API, "ResourceSlice", f"{pool}-{driver}", None, spec=spec)
 
     def device_taint_rule(self, name: str, *, effect: str = "NoSchedule", **selector: str) -> Obj:
-        """Add a DeviceTaintRule whose taint has its name as the key. `selector` may have driver, pool and device."""
+        """Add a DeviceTaintRule. The key of its taint is `name`. `selector` may have a driver, a pool and a device."""
         spec = {"deviceSelector": selector, "taint": {"key": name, "effect": effect}}
         return self._object(API, "DeviceTaintRule", name, None, spec=spec)
 
@@ -88,7 +89,7 @@ class DeviceObjects(StorageObjects):
         return self._object(API, "ResourceClaim", name, self._in(namespace), spec=claim_spec(options))
 
     def claim_template(self, name: str, *, namespace: str | None = None, **options: Unpack[RequestOptions]) -> Obj:
-        """Add a ResourceClaimTemplate. Pods that are added later and name it get their claims at once."""
+        """Add a ResourceClaimTemplate. A pod that is added later and names the template gets its claim at once."""
         return self._object(API, "ResourceClaimTemplate", name, self._in(namespace), spec={"spec": claim_spec(options)})
 
     def _claims_from_templates(self, pod: Obj) -> None:
@@ -107,7 +108,10 @@ class DeviceObjects(StorageObjects):
 
 
 def generated_claim(pod: Obj, entry: str, template: Obj) -> Obj:
-    """Return the claim for one entry of a pod's `resourceClaims`. Its name differs for pods of the same name."""
+    """Return the claim for one entry of a pod's `resourceClaims`.
+
+    The claim's name includes the end of the pod's uid, so two pods of the same name get different claims.
+    """
     name = f"{pod['metadata']['name']}-{entry}-{pod['metadata']['uid'][-5:]}"
     meta = {"name": name, "annotations": {keys.POD_CLAIM_NAME: entry}, "ownerReferences": [owner_reference(pod)]}
     return {"metadata": meta, "spec": copy.deepcopy(template["spec"]["spec"])}

@@ -133,7 +133,10 @@ def toleration(text: str | Obj) -> Obj:
 
 
 def deal(labels: Mapping[str, str | Sequence[str]] | None, index: int) -> dict[str, str]:
-    """Return the labels of object number `index`. Where a value is a list, objects take its items round-robin."""
+    """Return the labels for object number `index` in a series of objects.
+
+    A label whose value is a list is assigned round-robin. For example, `["a", "b"]` gives a, b, a, b and so on.
+    """
     return {
         key: value if isinstance(value, str) else value[index % len(value)] for key, value in (labels or {}).items()
     }
@@ -159,7 +162,10 @@ def node_parts(options: NodeOptions, stamp: str) -> tuple[Obj, Obj]:
 
 
 def pod_spec(options: PodOptions, scheduler: str, own_labels: Mapping[str, str]) -> Obj:
-    """Return a new `spec` for a pod with one container. `own_labels` is the selector of its spread constraint."""
+    """Return a new `spec` for a pod with one container.
+
+    `own_labels` becomes the label selector of the pod's topology spread constraint.
+    """
     requests = amounts(options.get("cpu"), options.get("memory"), options.get("requests"))
     container: Obj = {"name": "main", "image": "registry.k8s.io/pause:3.10"}
     if requests:

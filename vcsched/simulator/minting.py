@@ -14,7 +14,10 @@ _START = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC)
 
 
 class Mint:
-    """Generates deterministic uids and creation times. `stamp` is its clock's current time, in Kubernetes' format."""
+    """Generates deterministic uids and creation times.
+
+    `stamp` is the current time of the simulated clock, in Kubernetes' format.
+    """
 
     def __init__(self, start: datetime.datetime | None = None) -> None:
         self._now = start or _START

@@ -166,8 +166,9 @@ class ClusterObjects:
     def disruption_budget(
         self, name: str, selector: Mapping[str, str], *, allowed: int, namespace: str | None = None
     ) -> Obj:
-        """Add a PodDisruptionBudget for the pods that match `selector`, which currently permits
-        `allowed` disruptions.
+        """Add a PodDisruptionBudget for the pods that match `selector`.
+
+        The budget currently permits `allowed` disruptions.
         """
         self._mint.tick()
         spec = {"maxUnavailable": allowed, "selector": {"matchLabels": dict(selector)}}

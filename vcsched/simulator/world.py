@@ -6,13 +6,13 @@
     world.gang("llama", pods=4, cpu=1, queue="research")
     print(world.yaml())
 
-Tests, demo, examples and benchmarks all describe their situation with it. It only builds: real API objects as plain
-dicts, the way the API server would return them, in order of arrival. Tests use a subclass that runs sessions, and
-`vcsched simulate --load` serves its YAML.
+Tests, the demo, examples and benchmarks all describe their clusters with a World. A World runs nothing. It builds real
+API objects as plain dicts, as the API server would return them, in the order in which they are added. Tests use a
+subclass that runs sessions, and `vcsched simulate --load` serves its YAML.
 
-Names, uids and creation times are deterministic: the same calls give the same bytes. The clock advances one second
-per builder call, so objects that are created first are older. A namespace other than `default` is created when it is
-first used. The options of pods and nodes are in `fragments.PodOptions` and `fragments.NodeOptions`.
+Names, uids and creation times are deterministic: the same calls give the same bytes. The clock advances one second per
+builder call, so objects that are created first are older. A namespace other than `default` is created when it is first
+used. The options of pods and nodes are in `fragments.PodOptions` and `fragments.NodeOptions`.
 """
 
 import datetime
@@ -62,13 +62,14 @@ class World(CardObjects):
         namespace: str | None = None,
         **options: Unpack[PodOptions],
     ) -> Gang:
-        """Add a PodGroup and its pods `<name>-0` and so on.
+        """Add a PodGroup and its pods, which are named `<name>-0` and so on.
 
-        With `roles`, they are `<name>-<role>-0`, and `pods` is ignored.
-
-        `min_member` defaults to all pods. `min_resources="auto"` is the sum of the first `min_member` pods' requests.
-        `phase` is the PodGroup's. `on` makes pods run already: it is one node for all pods, or a node for each of the
-        first pods.
+        - `roles`: if given, the pods are named `<name>-<role>-0` and so on, and `pods` is ignored.
+        - `min_member`: defaults to the number of all pods.
+        - `min_resources`: "auto" means the sum of the requests of the first `min_member` pods.
+        - `phase`: the phase of the PodGroup.
+        - `on`: the nodes on which pods already run. Give one node for all pods, or a list with a node for each of the
+          first pods.
         """
         home = self._in(namespace)
         self._mint.tick()

@@ -1,1 +1,4 @@
-"""What the session thread answers between two sessions: explain and dumps."""
+"""Answers that come straight from the cluster state, such as `explain` and dumps.
+
+The session thread computes them between sessions.
+"""

@@ -27,7 +27,10 @@ TRIED = frozenset(("helps", "plan", "when", "listing", "starts", "maintenance", 
 
 
 def takes_long(question: str, args: Mapping[str, Any]) -> bool:
-    """Return whether a trial may take half a minute in a large cluster. Those of `jobs` and `plan -f` take seconds."""
+    """Return whether the trial for a question may take half a minute in a large cluster.
+
+    The trials for `jobs` and `plan -f` take only seconds.
+    """
     if question == "starts":
         return not args.get("is_quick")
     return bool(args.get("waiting")) if question == "listing" else "manifest" not in args

@@ -1,7 +1,8 @@
-"""The queue overview and the paged job list of the web page, in a compact form that is quick to draw.
+"""The queue overview and the paged job list of the web page, in a compact format that is quick to draw.
 
-The answers are computed in a forked process, so that they delay no session. Amounts are in devices, CPUs and GiB. A
-number that refers to a queue is the queue's index in the columns.
+The answers are computed in a forked process, so that they delay no session. Amounts are in devices, CPUs and GiB. The
+overview has one list per field, with an entry for each queue. A number that refers to a queue is an index into these
+lists.
 """
 
 import math
@@ -91,10 +92,17 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
 
 
 def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Return one page of the waiting jobs, oldest first, or of the jobs in the `state` "runs" or "suspended".
+    """Return one page of the web page's job list, oldest job first.
 
-    `args` can filter by `queue`, by the reason for waiting (`why`) and by a `text` in the name. Unless `why` or `text`
-    is given, `others` in the answer counts the jobs in namespaces that the caller may not see.
+    `args` selects the jobs:
+
+    - `state`: "runs" or "suspended". By default, the waiting jobs are listed.
+    - `queue`: the name of a queue.
+    - `why`: the code of a reason for waiting.
+    - `text`: a text to search for in the job's name.
+
+    `others` in the answer counts the jobs in namespaces that the caller may not see. The count is 0 if `why` or `text`
+    is given.
     """
     cluster_state, hidden = cache.cluster_state, args.get("hidden", ())
     text, queue, stage = args.get("text", ""), args.get("queue", ""), args.get("why", "")
@@ -187,8 +195,9 @@ def main_resource(cluster_state: ClusterState) -> tuple[int, float]:
 def resources_shown(cluster_state: ClusterState, *, is_autoscaled: bool = False) -> list[str]:
     """Return the cluster's main device, if it has any, then cpu and memory.
 
-    The main device is the most numerous kind of GPU, or else the most numerous device. The count alone would choose
-    shared devices such as `rdma/hca`, of which a node offers hundreds. With an autoscaler, GPUs count without nodes.
+    The main device is the most numerous kind of GPU, or else the most numerous device. GPUs come first because a node
+    may offer hundreds of a shared device such as `rdma/hca`. With an autoscaler, a GPU can be the main device even if
+    no node has one yet.
     """
     total = dict(zip(cluster_state.space.names, cluster_state.total("alloc").tolist(), strict=False))
     devices = {name: amount for name, amount in total.items() if amount and "/" in name and not is_typed(name)}
@@ -198,7 +207,10 @@ def resources_shown(cluster_state: ClusterState, *, is_autoscaled: bool = False)
 
 
 def types_of(cluster_state: ClusterState, resource: str) -> list[str]:
-    """Return the names of a resource's GPU types that nodes have; none in a cluster of one type that no queue names."""
+    """Return the names of the GPU types that nodes offer for a resource.
+
+    The list is empty if the cluster has only one GPU type and no queue names that type.
+    """
     space = cluster_state.space
     return sorted(space.names[column] for column in offered_types(cluster_state, space.index[resource]))
 

@@ -1,7 +1,7 @@
 """Adds container failures to the answers about a job: an image that cannot be pulled, a crash, an exit code.
 
-The scheduler does not decode the states of containers, which would cost time with every pod event. So the pod is read
-when the question is asked, outside the session thread. If that fails, the trouble stays as it is.
+The scheduler does not decode the states of containers, which would cost time with every pod event. So the pod is
+fetched when the question is asked, outside the session thread. If the request fails, the answer stays unchanged.
 """
 
 import asyncio
@@ -83,8 +83,11 @@ def _completed(read: Read, namespace: str, state: str, trouble: Trouble, progres
 
 
 def _cause(status: Obj) -> tuple[str, str, bool]:
-    """Return a pod's reason as kubectl shows it, its details, and whether a container has crashed. The message of an
-    ended container is left out, because it may be a part of its log."""
+    """Return three things from a pod's status: the reason that kubectl shows, details of that reason, and whether a
+    container has crashed.
+
+    The message of an ended container is left out, because the message may quote the container's log.
+    """
     if reason := text(status, "reason"):
         return reason, text(status, "message"), False
     for each in items(status, "containerStatuses") + items(status, "initContainerStatuses"):

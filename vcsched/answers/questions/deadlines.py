@@ -44,7 +44,10 @@ def asks_for_starts(question: str, args: Mapping[str, Any]) -> bool:
 
 
 def job_deadline(cache: SchedulerCache, task: Task, listed: Mapping[str, float]) -> float | None:
-    """Return the unix time at which the Job of a pod is stopped, if it has a deadline. `listed` is from `deadlines`."""
+    """Return the unix time at which the Job of a pod is stopped, if it has a deadline.
+
+    `listed` is the result of the function `deadlines`.
+    """
     for owner in task.pod.metadata.owner_references:
         watched = cache.derived.workloads.owner(task.namespace, owner.uid)
         if deadline := watched.deadline if watched is not None else listed.get(scoped_uid(task.namespace, owner.uid)):

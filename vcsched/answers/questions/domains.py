@@ -20,7 +20,10 @@ def levels_of(scheduler: Scheduler) -> TreeKey:
 
 
 def network_of(scheduler: Scheduler) -> DomainTree | None:
-    """Return the tree of the HyperNodes, else that of the configured levels, else None."""
+    """Return the cluster's topology tree, or None if there is none.
+
+    The tree is built from the HyperNodes, or else from the node labels that are configured as levels.
+    """
     domains = scheduler.cache.cluster_state.domains
     if domains.hypernodes:
         return domains.tree(HYPERNODES)
@@ -33,7 +36,11 @@ def name_of(tree: DomainTree, domain: Domain) -> str:
 
 
 def domain_of(scheduler: Scheduler, job: Job) -> str:
-    """Return the lowest domain that has all placed pods of a job, or else the domains of its parts, or ""."""
+    """Return the name of the smallest domain that contains all placed pods of a job.
+
+    If only the whole cluster contains them all, list the domains of the job's sub-groups or segments instead. Return ""
+    if there is no domain to name.
+    """
     rows = [task.node.row for task in job.tasks.values() if task.node is not None]
     if not rows:
         return ""

@@ -14,9 +14,10 @@ SHOWN = 5
 
 
 def history(scheduler: Scheduler, queue: Queue, hidden: Container[str] = (), namespace: str = "") -> list[History]:
-    """Return a queue's past use of each resource.
+    """Return a queue's past use, with one entry for each resource.
 
-    Each entry also lists the namespaces that used most, and `namespace`. Those in `hidden` are left out.
+    An entry also lists the use by namespace, for the heaviest users and for `namespace`. The namespaces in `hidden` are
+    left out.
     """
     uses = [use for _, plugin in scheduler.plugins for use in plugin.past_use(queue)]
     uses.sort(key=lambda use: (-use.average, use.namespace))
@@ -31,7 +32,10 @@ def history(scheduler: Scheduler, queue: Queue, hidden: Container[str] = (), nam
 
 
 def _written(resource: str, amount: float) -> str:
-    """Write an average as a decimal number, because `500m` beside a half-life reads as minutes."""
+    """Format an average as a decimal number.
+
+    A quantity such as `500m` could be mistaken for minutes, because a half-life is shown beside it.
+    """
     text = resources.human(resource, round(amount))
     if not text.endswith("m"):
         return text

@@ -20,10 +20,10 @@ if TYPE_CHECKING:
 
 
 def maintenance(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the lead time of a maintenance, and the jobs that it would interrupt.
+    """Return how early a maintenance holds jobs back, and which jobs the maintenance would interrupt.
 
-    Those are the jobs with pods on `args["nodes"]` that are not known to end by the unix time `args["start"]`. In each
-    entry, `ends` is the unix time of the job's declared end, or None.
+    A job is interrupted if it has pods on `args["nodes"]` and is not known to end by the unix time `args["start"]`. In
+    a job's entry, `ends` is the unix time of the job's declared end, or None.
     """
     state, pods = cache.cluster_state, Counter[tuple[str, str]]()
     ends: dict[tuple[str, str], float] = {}
@@ -44,7 +44,10 @@ def maintenance(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) ->
 
 
 def _declared_end(cache: SchedulerCache, task: Task, deadlines: Mapping[str, float]) -> float:
-    """Return the unix time at which a pod or its Job has said that it ends; 0 if neither has, or if that has passed."""
+    """Return the unix time by which a pod must end, according to the pod's declared run time or its Job's deadline.
+
+    The earlier of the two counts, and times in the past are ignored. Return 0 if no time is left.
+    """
     now, started, length_s = cache.clock(), task.pod.status.start_time, cache.part(NodeHealth).length_s(task)
     end = 0.0 if length_s is None else length_s + (now if started is None else started.timestamp())
     return min([each for each in (end, job_deadline(cache, task, deadlines)) if each and each > now], default=0.0)

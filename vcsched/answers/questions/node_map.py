@@ -1,4 +1,4 @@
-"""The Nodes view of the page: all nodes in columns, grouped by a topology domain, and the pods of one node."""
+"""The data for the web page's Nodes view: all nodes grouped by topology domain, and the pods of one node."""
 
 from collections import Counter
 from collections.abc import Callable, Mapping
@@ -31,9 +31,10 @@ _TIER = "tier:"
 
 
 def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Return all nodes in columns, each with its domain and its total and free CPUs and `args["resource"]`.
+    """Return all nodes for the web page, as one list per field with an entry for each node.
 
-    A grouping is a tier of the network or a label key. The default is the lowest tier, or else the zone.
+    The fields include the node's domain, and the total and free amounts of CPUs and of `args["resource"]`. `args["by"]`
+    groups the nodes by a topology tier or a label key. The default is the lowest tier, or else the zone.
     """
     state, tree = cache.cluster_state, network_of(scheduler)
     offered = _offered(state)
@@ -110,7 +111,10 @@ def _offered(state: ClusterState) -> list[str]:
 
 
 def _labels(found: list[Node]) -> list[str]:
-    """Return the label keys that group nodes: those of which several nodes share a value."""
+    """Return the label keys by which nodes can be grouped.
+
+    A key qualifies if several nodes have the same value for it.
+    """
     pairs = Counter(pair for node in found for pair in node.labels.items())
     return sorted({key for (key, _), count in pairs.items() if count > 1})[:MOST_LABELS]
 

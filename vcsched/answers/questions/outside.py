@@ -1,4 +1,7 @@
-"""The devices that pods hold outside any queue, by namespace. Each question counts them; no sum is kept."""
+"""Sums the devices that are held by pods that belong to no queue, by namespace.
+
+The sums are computed anew for each question.
+"""
 
 from collections import defaultdict
 from collections.abc import Container, Iterable
@@ -35,8 +38,8 @@ def outside(
 def pods_without_queue(cache: SchedulerCache, nodes: Iterable[Node] | None = None) -> list[Task]:
     """Return the pods that count for no queue, on `nodes` or else on all nodes.
 
-    Terminating pods are left out, as they are for queues. A shard also leaves out the pods with this scheduler's name,
-    because another shard may know their queue.
+    Terminating pods are left out, as they are from a queue's usage. A sharded scheduler also leaves out the pods with
+    its own `schedulerName`, because another shard may know the queue of those pods.
     """
     of_shards = cache.options.scheduler_names if cache.options.shard else ()
     return [

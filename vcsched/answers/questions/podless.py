@@ -26,9 +26,10 @@ if TYPE_CHECKING:
 def podless(
     cache: SchedulerCache, states: Container[str], namespace: str = "", vcjobs: Iterable[Vcjob] = ()
 ) -> list[Job]:
-    """Return a temporary job for each workload of this scheduler that has no pods or PodGroup and is in `states`.
+    """Return a temporary job for each workload of this scheduler that has neither pods nor a PodGroup.
 
-    The stopped vcjobs in `vcjobs` are added. A shard returns nothing, since it does not see the pods of other shards.
+    Only workloads whose state is in `states` count. The stopped vcjobs in `vcjobs` get a job too. A sharded scheduler
+    leaves out the workloads, since it does not see the pods of other shards.
     """
     jobs, workloads = cache.cluster_state.jobs, cache.derived.workloads.by_uid
     found = {

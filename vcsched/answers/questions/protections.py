@@ -1,5 +1,7 @@
-"""What stops a waiting job from evicting the pods that it outranks. This reads the pods of many nodes, so only
-`explain` of one job asks for it."""
+"""Finds what stops a waiting job from evicting less important pods.
+
+The search examines the pods of many nodes, so it runs only when `explain` is asked about a single job.
+"""
 
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
@@ -46,7 +48,8 @@ def protections(scheduler: Scheduler, job: Job, code: str) -> list[Why]:
 def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) -> Iterator[tuple[Job, Task]]:
     """Yield the pods, with their jobs, that a waiting job could preempt by priority or reclaim by share.
 
-    Only pods that hold the waiting job's main resource count, and only if an action that evicts them is configured.
+    A pod counts only if it holds the waiting job's main resource. The action that would evict the pod must also be
+    configured.
     """
     job, borrowers = demand.job, scheduler.diagnoser.borrowers
     if job.queue is None or not (names := costliest_first(demand.needs.amounts)):

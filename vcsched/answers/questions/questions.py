@@ -45,7 +45,10 @@ class Questions:
         self._answers = {"wake": _nothing, **answers}
 
     def answer_some(self, cache: SchedulerCache, scheduler: Scheduler) -> None:
-        """Answer the oldest questions for a slice of time, and at least one. An error affects only its own question."""
+        """Answer waiting questions, oldest first, until a short time limit is reached.
+
+        At least one is answered. An error affects only its own question.
+        """
         until = time.monotonic() + self._slice_s
         while cache.questions:
             question = cache.questions.pop(0)
@@ -70,8 +73,11 @@ def tried(work: Answer) -> Answer:
 async def ask(
     link: Link, name: str, args: Mapping[str, Any], timeout_s: float, on_progress: Callable[[Any], None] | None = None
 ) -> Any:
-    """Return a question's answer, which may be `Failed`. Raises TimeoutError if the session thread or a trial takes too
-    long, and UnusableError for input that cannot be tried. `on_progress` gets partial answers, in another thread."""
+    """Send a question to the session thread and return the answer, which may be `Failed`.
+
+    `on_progress` is called with partial answers, in another thread. Raises TimeoutError if the session thread or a
+    trial takes too long. Raises UnusableError if the input cannot be simulated.
+    """
     loop = asyncio.get_running_loop()
     future: asyncio.Future[Any] = loop.create_future()
     link.put(Question(name, dict(args), lambda value: _hand_over(loop, future.set_result, value)))

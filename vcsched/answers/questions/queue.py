@@ -129,14 +129,15 @@ def deserved_of(scheduler: Scheduler, queue: Queue, name: str) -> float | None:
 
 
 def offered_types(state: ClusterState, column: int) -> list[int]:
-    """Return the columns of a resource's GPU types that nodes have."""
+    """Return the resource columns of the GPU types that nodes offer, for the GPU resource in `column`."""
     return [each for each in state.gpu_types.columns.of_base.get(column, ()) if state.total("alloc")[each]]
 
 
 def bounds(state: ClusterState, column: int) -> tuple[list[float], list[float]]:
     """Return the guarantees and the capabilities of all queues for one resource, each indexed by queue row.
 
-    Amounts for the resource's GPU types add up. Their capabilities limit the total only if every type has one.
+    A queue may also state amounts by GPU type. The guarantees by type are summed, and count if the sum is larger. The
+    sum of the capabilities by type is a limit only if every type has a capability.
     """
     table, types, total = state.queue_table, offered_types(state, column), state.total("alloc")
     guarantee = np.maximum(table.guarantee[column], table.guarantee[types].sum(axis=0))

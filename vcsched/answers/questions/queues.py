@@ -55,7 +55,11 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
 
 
 def _shares(scheduler: Scheduler, name: str, waits: Mapping[str, int], live: Mapping[str, int]) -> TypeShares:
-    """Return the rows of one resource or GPU type. `waits` and `live` count jobs by queue."""
+    """Return the rows of the queue table for one resource or GPU type.
+
+    - `waits`: the number of waiting jobs, by queue name.
+    - `live`: the number of jobs that have not ended, by queue name.
+    """
     state = scheduler.cache.cluster_state
     column, idle = state.space.index[name], unavailable(state, name)
     written = lru_cache(None)(partial(resources.human, name))  # many queues have the same amounts

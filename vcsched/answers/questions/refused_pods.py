@@ -1,4 +1,5 @@
-"""Completes the answers about a batch/v1 Job without pods: what it requests, and the ResourceQuota that refuses them.
+"""Completes the answers about a batch/v1 Job without pods: what the Job requests, and which ResourceQuota refuses the
+Job's pods.
 
 The scheduler keeps no pod templates of Jobs, and may not read events. So the Job and the quotas of its namespace are
 read when the question is asked, outside the session thread. If that fails, the answer stays as it is.
@@ -113,7 +114,8 @@ class _Reader:
     def _shortfall(self, namespace: str, pod: Pod) -> str:
         """Return a sentence that names a ResourceQuota that refuses a pod, or "".
 
-        A quota counts only if it applies whatever default priority class or default requests the pod gets at admission.
+        The API server may still give the pod a default priority class or default requests. A quota counts only if it
+        applies regardless of those defaults.
         """
         if namespace not in self._quotas:
             listed = self._get(f"{KINDS[ResourceQuota].path(namespace)}?resourceVersion=0")

@@ -72,8 +72,10 @@ def count_live(cache: SchedulerCache, jobs: Iterable[Job]) -> int:
 
 
 def jobs_by_queue(cache: SchedulerCache, waiting: Iterable[Job]) -> Counter[str]:
-    """Count the jobs of each queue that have not ended, including the `waiting` jobs that the queue has not accepted or
-    that have no pods.
+    """Count the jobs that have not ended, by queue name.
+
+    `waiting` adds the waiting jobs that are missing from their queue's own list: jobs that the queue has not accepted,
+    and jobs without pods.
     """
     counts = Counter(job.queue_name for job in waiting if not job.attached)
     counts.update({name: count_live(cache, queue.jobs.values()) for name, queue in cache.cluster_state.queues.items()})
@@ -129,8 +131,9 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
 
 
 def _quota_deadlock(cache: SchedulerCache, job: Job) -> Trouble | None:
-    """Detect a deadlock: another incomplete gang's next pod is refused by the same ResourceQuota entry as
-    this job's.
+    """Report a deadlock between `job` and another gang of its namespace, or return None.
+
+    Two gangs are deadlocked if both lack pods, and the same ResourceQuota entry refuses the next pod of each.
     """
     quotas = cache.cluster_state.quotas.get(job.namespace)
     if not quotas or job.awaited or (why := incomplete(cache, job)) is None or why.message is not PODS_OVER_QUOTA:
@@ -161,7 +164,7 @@ def _failing(name: str, job: Job, summary: Summary) -> Trouble:
 
 
 def _latest_failed(job: Job, summary: Summary) -> list[Task]:
-    """Return the failed pods. Where a Job counts retries by index, leave out those that have a successor."""
+    """Return a job's failed pods. If the Job has `backoffLimitPerIndex`, consider only the newest pod of each index."""
     if summary.retries_per_index is None:
         return failed_pods(job)
     by_age = sorted(job.tasks.values(), key=lambda task: (task.created, task.name))
@@ -171,7 +174,9 @@ def _latest_failed(job: Job, summary: Summary) -> list[Task]:
 
 
 def _to_be_replaced(job: Job, summary: Summary) -> list[Task]:
-    """Return the failed pods that have a retry left, or whose failure uses none."""
+    """Return the failed pods that will be replaced: a retry is left, or the failure does not count against the retry
+    limit.
+    """
     limit = summary.retries_per_index
     return [
         task

@@ -1,7 +1,8 @@
-"""Vcjobs that are suspended or have ended, and so have no PodGroup, and the pod templates of those that wait.
+"""Supplies answers with data about vcjobs that the scheduler lacks.
 
-The scheduler may not watch vcjobs, and keeps no templates. So they are listed when a question needs them, outside the
-session thread. Without permission to list vcjobs, none is known.
+A vcjob that is suspended or has ended has no PodGroup, and the scheduler may not be watching vcjobs. The scheduler also
+keeps no pod templates of waiting vcjobs. So vcjobs are listed when a question needs them, outside the session thread.
+Without permission to list vcjobs, none is known.
 """
 
 import asyncio
@@ -72,7 +73,7 @@ class Vcjob(Object, frozen=True, kw_only=True):
 
     @property
     def group_key(self) -> str:
-        """The key of the PodGroup that its pods name."""
+        """The key of the PodGroup that this vcjob's pods refer to."""
         return f"{self.metadata.namespace}/{self.metadata.name}-{self.metadata.uid}"
 
     @property
@@ -98,9 +99,12 @@ class _RawList(msgspec.Struct):
 
 
 def with_vcjobs(ask: Ask, read: Read) -> Ask:
-    """Wrap `ask` so that lists of suspended jobs, and questions about a stopped vcjob, get the argument `vcjobs`.
-    A listing also gets `waiting_vcjobs`, which may have no pods to show their user and time limit, and a
-    question about start times gets `vcjob_manifests`."""
+    """Wrap `ask` so that questions get extra arguments with vcjobs from the API server.
+
+    - `vcjobs`: for a list that includes suspended jobs, and for a question about a stopped vcjob.
+    - `waiting_vcjobs`: for the question "listing". A waiting vcjob may have no pods that show its user and time limit.
+    - `vcjob_manifests`: for a question about start times.
+    """
 
     async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
         if args.get("state", "") in _LISTED_STATES.get(question, ()):
@@ -143,7 +147,8 @@ def pending_manifests(read: Read) -> dict[str, bytes]:
 def _group_and_state(answer: Any) -> tuple[str, str]:
     """Return the PodGroup key and the job's state from an answer to `explain` or `when`.
 
-    An answer to `when` has no state field. If the job has ended, the stage of its reason gives the state.
+    An answer to `when` has no state field. If the job has ended, the state is taken from the `stage` field of the
+    answer's reason.
     """
     if isinstance(answer, AboutPodGroup):
         return answer.pod_group, answer.state if answer.kind == "vcjob" else ""

@@ -64,7 +64,10 @@ def all_waiting(cache: SchedulerCache) -> list[Job]:
 
 
 def unreadable(cache: SchedulerCache, namespace: str = "") -> list[tuple[str, str]]:
-    """Return the key and the error of each PodGroup that cannot be decoded, unless its job is pending or has pods."""
+    """Return the key and the error of each PodGroup that cannot be decoded.
+
+    A PodGroup is left out if the scheduler still has a job for it that is pending or has pods.
+    """
     jobs, pending = cache.cluster_state.jobs, cache.cluster_state.pending_jobs()
     return [
         (key, flaw)
@@ -112,8 +115,8 @@ def listed(
 def _oldest(cache: SchedulerCache, jobs: Collection[Job], most: int) -> list[Job]:
     """Return the `most` oldest jobs, ordered by submission time and key.
 
-    In a forked process, reading an object copies its memory page. So owners and keys are read only for the jobs that
-    the scheduler has known longest.
+    In a forked process, merely accessing an object copies the object's memory page. So only the jobs that the scheduler
+    has known longest are examined for their owners and keys.
     """
     by_age = sorted(jobs, key=_CREATED)
     if len(by_age) > most:
@@ -147,7 +150,10 @@ def is_under_way(job: Job) -> bool:
 
 
 def obstacle(scheduler: Scheduler, job: Job) -> Diagnosis:
-    """Return why a job waits. What its workload or kubelet says comes before the scheduler's diagnosis."""
+    """Return why a job waits.
+
+    A problem that the workload or the kubelet reports takes precedence over the scheduler's diagnosis.
+    """
     if job.has_started():
         if is_stopped(scheduler.cache, job):  # it lacks nothing, not even the PodGroup that went at its end
             return Diagnosis([])

@@ -1,7 +1,8 @@
 """Finds the jobs that are ahead of a waiting job, and the younger jobs that have overtaken it.
 
-Plugins order queues and jobs only within a session, so one is opened in a forked process. Queues take turns, but a
-queue that gets nothing is next again. So all jobs of the queues before the job's own queue are ahead of the job.
+Plugins order queues and jobs only within a session, so a session is opened in a forked process. A session serves the
+queues in rotation, but stays with a queue until one of the queue's jobs gets resources. So if another queue comes
+before the job's queue, all jobs of that other queue are ahead.
 """
 
 from collections.abc import Iterable, Mapping
@@ -23,7 +24,8 @@ if TYPE_CHECKING:
 
 
 def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Ahead | None:
-    """Return the jobs that are ahead of the job `args["key"]` or have overtaken it, as counts with one name each.
+    """Count the jobs that are ahead of the job `args["key"]`, and the jobs that have overtaken it. Each count comes
+    with the name of one such job.
 
     Return None if the job does not wait. Call this only in a `Branch`.
     """
@@ -64,7 +66,10 @@ def is_in_line(job: Job) -> bool:
 
 
 def in_line(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
-    """Return the jobs that are in line, without stopped or failing ones that have no pod to place."""
+    """Return the jobs that have a position in their queue (`is_in_line`).
+
+    Leave out stopped or failing jobs that have no pod to place.
+    """
     return [job for job in jobs if is_in_line(job) and (job.pending or state_of(cache, job) == PENDING)]
 
 
@@ -74,6 +79,8 @@ def _may_grow(ssn: Session, job: Job) -> bool:
 
 
 def _has_passed(other: Job, job: Job) -> bool:
-    """Return whether `other` has overtaken `job`: it runs, although it is younger and has no higher priority."""
+    """Return whether `other` has overtaken `job`: `other` runs, although it is younger than `job` and has no higher
+    priority.
+    """
     is_later = other.created > job.created and other.priority <= job.priority
     return is_later and other.is_ready() and readiness.holding(other.counts) > 0

@@ -39,8 +39,11 @@ def apply(
 ) -> tuple[dict[str, str], list[Planned], set[str]]:
     """Apply a manifest to the cluster state of a trial. Raises `ManifestError`.
 
-    Returns the keys of its jobs, each with the name to show or "", the answers for workloads without pods, and the
-    uids of the pods that it has created.
+    Return three values:
+
+    - the keys of the manifest's jobs, each mapped to the name to show or to "";
+    - a finished answer for each workload that has no pods;
+    - the uids of the newly created pods.
     """
     state = cluster.cache.cluster_state
     existing = _existing_pods(state, {entry.namespace for entry in entries})
@@ -115,8 +118,10 @@ def _queue(cache: SchedulerCache, entry: Entry) -> str:
 
 
 def _existing_pods(state: ClusterState, namespaces: set[str]) -> dict[tuple[str, str, str, str], list[Task]]:
-    """Index the pods of some namespaces by (API version, kind, namespace, name), under each pod and under
-    its owners.
+    """Index the existing pods of some namespaces.
+
+    A key is (API version, kind, namespace, name). Each pod is listed under its own key and under the key of each of its
+    owners.
     """
     found: dict[tuple[str, str, str, str], list[Task]] = defaultdict(list)
     for key, job in state.jobs.items():
@@ -140,13 +145,19 @@ def _existing_pods(state: ClusterState, namespaces: set[str]) -> dict[tuple[str,
 
 
 def _is_existing_claim(state: ClusterState, obj: Object) -> bool:
-    """Return whether an object is a ResourceClaim that exists. Its spec cannot change, and it keeps its devices."""
+    """Return whether an object is a ResourceClaim that already exists.
+
+    Such a claim keeps its devices, and its spec cannot change.
+    """
     claim = state.part(Devices).claims.get(key_of(obj)) if isinstance(obj, ResourceClaim) else None
     return claim is not None and claim.exists
 
 
 def _updated(state: ClusterState, obj: Object) -> Object:
-    """Return an object after it is applied: one that exists keeps its UID, its age and its status."""
+    """Return an object as it is after `kubectl apply`.
+
+    An object that already exists keeps its UID, its age and its status.
+    """
     old: PodGroup | Queue | Node | None = None
     if isinstance(obj, PodGroup) and key_of(obj) in state.jobs:
         old = state.jobs[key_of(obj)].obj

@@ -1,6 +1,6 @@
 """The node autoscaler of a trial. It adds at once the nodes that jobs ask for, and removes none.
 
-It keeps the limits of NodePools. Any other maximum is known only from the real autoscaler's refusals.
+It respects the limits of NodePools. Any other maximum is known only from the real autoscaler's refusals.
 """
 
 from collections import Counter
@@ -74,7 +74,10 @@ class _Order(NamedTuple):
 
 
 class _Offer(NamedTuple):
-    """The nodes that a pool can add for an order: copies of `like`, or else a node of its own size for each pod."""
+    """The nodes that a node pool can add for an `_Order`.
+
+    The new nodes are copies of the node `like`. If `like` is None, each pod gets a new node that is sized for that pod.
+    """
 
     pool: NodePool
     labels: dict[str, str]
@@ -173,9 +176,9 @@ class SimulatedAutoscaler:
         ssn.committed()
 
     def _grants(self, ssn: Session, state: ScaleUp, order: _Order, task: Task, lacking: list[Task]) -> bool:
-        """Return whether an order would get its nodes.
+        """Return whether the autoscaler would add the nodes for an order.
 
-        Nodes that were not ordered before are deducted from the headroom of their pools.
+        Nodes that were not ordered before are deducted from the amount by which their pools can still grow.
         """
         if lacking and not self._has_room(ssn, order, task):
             return False
@@ -222,7 +225,11 @@ class SimulatedAutoscaler:
         return self._offers[order]
 
     def _models(self, ssn: Session, order: _Order, task: Task) -> IntArray:
-        """Return the rows of the real, bought nodes that have an order's labels and its main resource."""
+        """Return the rows of the real nodes that can serve as models for an order's new nodes.
+
+        A model was added by the autoscaler, has the labels that the order requires, and offers the main resource of
+        `task`.
+        """
         keys = {each.key for each in order.conditions} - {order.label}
         offered = ssn.node_table.cells.alloc[ssn.space.index[costliest_resource(task)]]
         nodes = [node for node in self._bought if all(order.allows(key, node.labels.get(key)) for key in keys)]
@@ -250,7 +257,11 @@ class SimulatedAutoscaler:
 
 
 def _may_fit_smaller_nodes(pool: NodePool, task: Task) -> bool:
-    """Return whether other instance types might use the rest of a limit. A pod's CPUs say little of a GPU node's."""
+    """Return whether a smaller instance type might still fit into what is left of a pool's limits.
+
+    For a GPU pod, this is assumed only if the pool limits that GPU resource. The pod's CPU request says little about
+    how many CPUs a GPU node has.
+    """
     resource = costliest_resource(task)
     return not has_one_size(pool) and (resource in pool.limits or not is_gpu(resource))
 

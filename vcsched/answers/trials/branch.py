@@ -1,13 +1,13 @@
 """Runs work in a branch: a short-lived fork of this process, in which anything may be tried.
 
 Memory is copied on write, so forking takes a few milliseconds even in a large cluster. Nothing that a branch does can
-reach the cluster state, the API server or a later decision. A branch runs in parallel with the sessions. Since it
-shares the scheduler's container, its memory and CPU time are limited and its priority is lower.
+reach the cluster state, the API server or a later decision. A branch runs in parallel with the sessions. A branch
+shares the scheduler's container, so the branch gets limited memory, limited CPU time and a lower priority.
 
 Only the forking thread exists in the branch, so a lock that another thread held at the fork stays locked there. A
 branch therefore takes no lock that existed before: it logs nothing, calls no extender, and gets a link and metrics of
-its own (`SimulatedCluster`). A test asks every question that forks with all locks of the process held. If a custom
-plugin blocks on a lock of its own, only that question fails, when `Branch.answer` reaches its time limit.
+its own (`SimulatedCluster`). A test holds all locks of the process, and then asks every question that forks. If a
+custom plugin blocks on a lock of its own, only that question fails, when `Branch.answer` reaches its time limit.
 """
 
 import ctypes
@@ -44,7 +44,7 @@ _is_branch = False
 
 
 class TookTooLongError(TimeoutError):
-    """A branch was ended before it had an answer."""
+    """Raised when a `Branch` (a forked copy of the scheduler) is ended before it has an answer."""
 
 
 class UnusableError(Exception):
@@ -114,7 +114,8 @@ def report(so_far: Any) -> None:
 
 
 def stop_after(work_s: float, so_far: Callable[[], Any]) -> None:
-    """Make this branch answer with `so_far()` and exit once it has used `work_s` seconds of CPU time.
+    """Limit this branch to `work_s` seconds of CPU time. At the limit, the branch sends `so_far()` as its answer and
+    exits.
 
     The limit is on CPU time rather than real time, so that a busy machine gets as far as an idle one.
     """

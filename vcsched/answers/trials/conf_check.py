@@ -1,4 +1,7 @@
-"""Checks of a scheduler configuration: what loading finds, and what each plugin says about its arguments."""
+"""Checks a scheduler configuration.
+
+The findings come from loading the configuration, and from each plugin's check of its own arguments.
+"""
 
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -44,10 +44,11 @@ def add_deferred_pods(cache: SchedulerCache, scheduler: Scheduler, namespace: st
 
 
 def vcjob_pods(cache: SchedulerCache, args: Mapping[str, Any], first: str = "") -> list[Inbound]:
-    """Return events that create the pods of the vcjobs in `args["vcjob_manifests"]` that wait only for admission.
+    """Return events that create the pods of vcjobs that wait only for admission. The vcjobs come from
+    `args["vcjob_manifests"]`.
 
-    At most `MOST_PODS` are created, beginning with those of the PodGroup `first`. A job that a ResourceQuota refuses
-    gets none, because existing pods are assumed to have passed the quota.
+    At most `MOST_PODS` pods are created, beginning with the pods of the PodGroup `first`. A job that a ResourceQuota
+    refuses gets no pods, because existing pods are assumed to have passed the quota.
     """
     manifests, pods = args.get("vcjob_manifests", {}), list[Object]()
     for key in sorted(manifests, key=lambda key: key != first):

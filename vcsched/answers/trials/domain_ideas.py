@@ -30,9 +30,9 @@ MOST_JOBS = 4
 
 
 class DomainIdeas:
-    """Suggests changes that let a gang, or a part of it, meet a hard topology constraint.
+    """Suggests changes that let a gang or sub-group meet a hard topology constraint.
 
-    It considers the domains with the most free slots.
+    It considers the domains with the most free slots. A slot is the resources for one of the job's pods.
     """
 
     def __init__(self, state: ClusterState, job: Job, part: GangPart, needed: list[Task]) -> None:
@@ -47,7 +47,7 @@ class DomainIdeas:
         self._domains = sorted(domains.values(), key=lambda each: (-self._free[each.index], each.index))
 
     def more_nodes(self) -> Iterator[Idea]:
-        """Yield ideas that add nodes to the domain that lacks the fewest."""
+        """Yield ideas that add nodes to the domain that is closest to fitting the pods."""
         for domain in self._domains[: ALTERNATIVES**2]:
             like, holds = kind_for(self._state, self._needed[0], domain.rows)
             if like is not None:
@@ -57,8 +57,9 @@ class DomainIdeas:
                 return
 
     def others_gone(self, hidden: Container[str]) -> Iterator[Idea]:
-        """Yield ideas that end other jobs of the queue to free enough slots in one domain, those with the fewest jobs
-        first.
+        """Yield ideas that end other jobs of the queue, so that the pods fit into one domain.
+
+        Ideas that end fewer jobs come first.
         """
         found = [(jobs, each) for each in self._domains[: ALTERNATIVES**2] if (jobs := self._in_the_way(each))]
         for jobs, domain in sorted(found, key=lambda pair: len(pair[0]))[:ALTERNATIVES]:
@@ -85,7 +86,10 @@ class DomainIdeas:
         return [*copies, replace(obj, spec=replace(obj.spec, members=(*obj.spec.members, *added)))]
 
     def _in_the_way(self, domain: Domain) -> list[Job]:
-        """Return few jobs of the queue without which the pods fit a domain, or none if there are no such jobs."""
+        """Return a small set of the queue's jobs whose end would let the pods fit into a domain.
+
+        The result is empty if there is no such set.
+        """
         idle = self._idle[:, domain.rows].copy()
         held: dict[Job, list[tuple[int, Task]]] = defaultdict(list)
         for place, row in enumerate(domain.rows.tolist()):
@@ -104,8 +108,11 @@ class DomainIdeas:
             return freed
 
         def worth(job: Job) -> tuple[float, float, int]:
-            """Rank a job by the slots that its end frees, then by how near one of its nodes is to a slot; smaller jobs
-            win ties.
+            """Return a sort key for how much the end of a job would help. The criteria are, in order:
+
+            - how many of the waiting pods would then fit into the domain;
+            - how close the best of the job's nodes would come to fitting one pod;
+            - the job's size: the job with fewer pods wins.
             """
             freed, places = without(job), [place for place, _ in held[job]]
             nearest = np.min([freed[column, places] / amount for column, amount in columns], axis=0).max()

@@ -1,4 +1,7 @@
-"""Tracks the accuracy of start-time estimates. Each new `when` question compares earlier ones with the real starts."""
+"""Tracks the accuracy of start-time estimates.
+
+Whenever `when` is asked, earlier estimates are compared with the real start times.
+"""
 
 from collections import deque
 from collections.abc import Mapping
@@ -55,7 +58,10 @@ class Estimates:
             self._open[job.key] = _Estimate(job.uid, earliest, latest, max(_start_times(job), default=0.0), missing)
 
     def _compare(self, cache: SchedulerCache) -> None:
-        """Count each open estimate as right or wrong once its job has started or its latest start has passed."""
+        """Count earlier estimates as right or wrong.
+
+        An estimate is judged once the job has started, or once the latest predicted start time has passed.
+        """
         now = cache.clock()
         for key, estimate in list(self._open.items()):
             job = cache.cluster_state.jobs.get(key)

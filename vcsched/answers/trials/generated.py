@@ -1,7 +1,7 @@
 """The PodGroup that a PodGroup controller creates for the plain pods of a manifest (spec 08 §1).
 
-It changes the outcome: its `minResources` must be admitted, its minimum may come from the pods' owner, and it is at
-most the owner's replicas.
+That PodGroup changes the outcome of a trial. The PodGroup's `minResources` must be admitted. The gang's minimum may
+come from the pods' owner, and is at most the owner's number of replicas.
 """
 
 from typing import TYPE_CHECKING

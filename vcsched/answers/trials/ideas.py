@@ -73,9 +73,9 @@ class Idea(NamedTuple):
 
 
 def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Iterable[Idea]]:
-    """Yield a group of alternatives for each way to change the job, its queue or cordoned nodes.
+    """Yield groups of ideas that change the job, change the job's queue, or uncordon nodes.
 
-    The first alternative of a group that works becomes the advice.
+    The ideas in one group are alternatives. The first idea of a group that works becomes the advice.
     """
     if needed := needed_by(job):
         yield from ([idea] for idea in _other_nodes(cluster_state, job, needed[0]))
@@ -106,7 +106,7 @@ def needed_by(job: Job) -> list[Task]:
 def any_number(job: Job) -> list[Inbound]:
     """Return events that lower a job's minimum to 1, so that a simulation shows how many of its pods fit.
 
-    Return none if the minimum is more than a plain `minMember`, or if the pods are ranks that need each other.
+    Return no events if the minimum involves more than `minMember`, or if the pods are ranks that need each other.
     """
     if job.obj is None or job.derived is not None or job.role_minimum or job.min_available < 2:
         return []
@@ -187,8 +187,9 @@ def _uncordoned(cluster_state: ClusterState) -> Iterator[Idea]:
 def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task], field: str) -> Iterable[Idea]:
     """Return ideas that raise `field` (capability or deserved) of the job's queue and its ancestors.
 
-    Each raises one of the GPU types that the pods accept, or else all of them. The minimum resources of other admitted
-    jobs count only at admission, so the raises that ignore them come first.
+    If the pods accept several GPU types, there is an idea for each type and an idea for all types together. The first
+    ideas ignore the minimum resources of other admitted jobs, which count only at admission. Later ideas include those
+    resources.
     """
     names, typed = cluster_state.space.names, cluster_state.gpu_types.columns.typed
     confined = {names[c]: n for c, n in total_of([task.request for task in needed]).items() if c in typed}
@@ -228,16 +229,16 @@ def _short(
 
 
 def _limits(queue: Queue, field: str) -> dict[str, float]:
-    """Return the amounts in a field of a queue. 0 CPUs or bytes is no limit."""
+    """Return the amounts that a field of a queue's spec states. An amount of 0 for CPU or memory means no limit."""
     stated = resources.amounts(getattr(queue.obj.spec, field) or {})
     return {name: n for name, n in stated.items() if n or name not in (resources.CPU, resources.MEMORY)}
 
 
 def _raised(job: Job, short: dict[Queue, dict[str, float]], field: str, steps: dict[str, float]) -> Idea:
-    """Return the idea that raises `field` of the queues in `short` by the given amounts.
+    """Return the idea that raises `field` of some queues. `short` has the amounts to add, by queue.
 
-    `steps` has one pod's request for each GPU type that the gang's pods can choose from. A type may have to take only
-    some of the pods, so `Idea.lowered` can reduce the raise by these steps.
+    `steps` has the request of one pod for each GPU type that the gang's pods can choose from. Perhaps only some of the
+    pods need a given type. So `Idea.lowered` can reduce the raise by one pod's request at a time.
     """
     raised: list[Object] = []
     said = []
@@ -265,7 +266,7 @@ def _raised(job: Job, short: dict[Queue, dict[str, float]], field: str, steps: d
 
 
 def _with_parents(cluster_state: ClusterState, queue: Queue) -> list[Queue]:
-    """Return a queue and those whose limits apply to it, without the root."""
+    """Return a queue and the ancestors whose limits apply to the queue, without the root."""
     return [each for each in cluster_state.limits.lineage(queue) if each is queue or each.name != ROOT]
 
 
@@ -292,8 +293,11 @@ def _more_nodes(cluster_state: ClusterState, needed: list[Task]) -> Iterator[Ide
 
 
 def more_nodes_like(like: Node, estimate: int, added: Callable[[int], list[Object]], where: str = "") -> Iterator[Idea]:
-    """Yield ever larger numbers of further nodes, because jobs that are ahead may take the first ones. The job itself
-    needs about `estimate`. `added` returns the objects that come with a number of nodes."""
+    """Yield ideas that add more and more copies of the node `like`.
+
+    The job itself needs about `estimate` nodes, but jobs that are ahead may take the first new nodes. `added(count)`
+    returns the objects to create for `count` nodes.
+    """
 
     def of(count: int) -> Idea:
         nodes = "one more node" if count == 1 else f"{count} more nodes"
@@ -307,7 +311,10 @@ def more_nodes_like(like: Node, estimate: int, added: Callable[[int], list[Objec
 
 
 def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidden: Container[str]) -> Iterator[Idea]:
-    """Yield ideas that end one other job of the queue, choosing the smallest jobs that hold what `needed` requests."""
+    """Yield ideas that each end one other job of the queue.
+
+    The candidates are the smallest jobs that hold as much as the pods in `needed` request.
+    """
     assert job.queue is not None
     plain = total_by_name([task.request.without_types() for task in needed])
     wanted = {name: amount for name, amount in plain.items() if amount > 0}
@@ -325,7 +332,8 @@ def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidd
 def can_end(job: Job) -> bool:
     """Return whether a job can be expected to end.
 
-    Services and notebooks cannot, nor can jobs on a node that is not ready, since it reports no pod's end.
+    Services and notebooks do not end. Nor does a job on a node that is not ready, because such a node never reports
+    that a pod has ended.
     """
     placed = [(task, task.node) for task in job.tasks.values() if task.node is not None]
     return not any(never_ends(task) or outage_of(node) == NOT_READY for task, node in placed)

@@ -1,6 +1,7 @@
 """Running and pending jobs, with their position in the queue and their expected start: the answer to `vcsched jobs`.
 
-The order comes from the plugins of a session and the starts from simulated courses, so this runs in a branch.
+The order comes from the plugins of a session, and the start times come from simulations. So this code runs in a
+`Branch`, a forked copy of the scheduler.
 """
 
 import os
@@ -62,7 +63,7 @@ CONFIRM_S = 0.5
 
 
 class Start(NamedTuple):
-    """When a job is expected to start; None if it waits for nodes that are starting."""
+    """The expected start time of a job. The time is None if the job waits for nodes that are booting."""
 
     in_seconds: int | None
     is_guessed: bool = False
@@ -157,7 +158,10 @@ def _unread_row(key: str, flaw: str) -> ListedJob:
 
 
 def _matches(job: Job, rule: LabelRule) -> bool:
-    """Match the labels of a job's PodGroup or workload, together with those of one of its pods."""
+    """Return whether a label selector matches a job.
+
+    The labels of the job's PodGroup or workload are combined with the labels of one of the job's pods.
+    """
     own = job.derived.labels if job.derived is not None else job.obj.metadata.labels if job.obj is not None else {}
     return rule.matches(next((task.pod.metadata.labels for task in job.tasks.values()), {}) | own)
 
@@ -214,7 +218,10 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
 
 
 def _add_from_workload(cache: SchedulerCache, job: Job, vcjob: Vcjob | None, row: ListedJob) -> None:
-    """Complete the user and time limit of a job that does not run. It may have no pods, or no deadline yet."""
+    """Fill in the user and the time limit in `row` from the job's workload.
+
+    This is for a job that is not running, and so may have no pods or no deadline yet.
+    """
     owner = owner_of(cache.cluster_state, job)
     if (stated := vcjob or (owner.summary if owner is not None else None)) is None:
         return
@@ -275,7 +282,11 @@ def _estimate(
 def _certain_starts(
     cluster: SimulatedCluster, waiting: set[Job], deadlines: Mapping[str, float], cpu_s: float
 ) -> dict[str, tuple[int, bool]]:
-    """Return by key when each job starts if only the pods with stated ends end, and whether that assumes new nodes."""
+    """Simulate a future in which a pod ends only if it has a stated run time or a deadline.
+
+    Return two values by job key: the seconds until the job starts, and whether the simulated autoscaler has added nodes
+    by that time.
+    """
     future = Future(cluster, NEVER, deadlines, uses_learned=False)
     if not future.has_stated_ends():
         return {}
@@ -287,8 +298,12 @@ def _certain_starts(
 
 
 def _starts(future: Future, waiting: set[Job], cpu_s: float, until: float = 0.0) -> Iterator[tuple[int, list[Job]]]:
-    """After each session, yield the seconds passed and the jobs that have started, which are taken out of `waiting`.
-    Go on for `cpu_s` of CPU time, and at least until the monotonic time `until`."""
+    """Run simulated sessions. After each session, yield the simulated seconds so far and the jobs that have just
+    started.
+
+    Started jobs are removed from `waiting`. The simulation continues for `cpu_s` seconds of CPU time, and at least
+    until the monotonic time `until`.
+    """
     cpu_until = time.process_time() + cpu_s
     for passed in future.sessions() if waiting else ():
         started = [job for job in waiting if is_under_way(job) and job not in future.expired]

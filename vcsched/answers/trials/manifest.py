@@ -69,8 +69,11 @@ MOST_BYTES = 64 << 20
 
 @dataclass(slots=True)
 class Entry:
-    """One object of a manifest. `objects` is the object itself, or what its controller creates.
-    `sample_pod` is one of its pods, with the fields that the scheduler does not read."""
+    """One object of a manifest.
+
+    - `objects`: the object itself, or the objects that its controller creates.
+    - `sample_pod`: one of the object's pods, including the fields that the scheduler does not use.
+    """
 
     given: Obj
     objects: list[Object] = field(default_factory=list)
@@ -101,8 +104,11 @@ def read_manifest(
     classes: Mapping[str, PriorityClass],
     rules: AdmissionRules | None = None,
 ) -> list[Entry]:
-    """Return the objects of a manifest that scheduling depends on, and add its LimitRanges and RuntimeClasses to
-    `rules`. Raises `ManifestError` if it cannot be tried."""
+    """Return the objects of a manifest that scheduling depends on. Add the manifest's LimitRanges and RuntimeClasses to
+    `rules`.
+
+    Raises `ManifestError` if the manifest cannot be simulated.
+    """
     try:
         items = islice((item for document in _documents(text) for item in _items(document)), MOST_VALUES)
         given = [_named(obj, namespace, number) for number, obj in enumerate(items) if _matters(obj)]

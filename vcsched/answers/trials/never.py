@@ -53,9 +53,9 @@ def never(scheduler: Scheduler, job: Job) -> str:
 
 
 def _over_all_types(state: ClusterState, capability: Capability, task: Task, pods: int) -> str:
-    """Return a description of a queue's limits by GPU type if, together, they cannot hold `pods` copies of `task`.
+    """Check whether a queue's limits by GPU type, taken together, allow `pods` copies of `task`.
 
-    Otherwise return "".
+    Return "" if they do. Otherwise return a text with the limits and with what the job needs.
     """
     names, scope = state.space.names, () if task.request.types is None else task.request.types.scope
     for base, types in state.gpu_types.columns.of_base.items():

@@ -22,9 +22,10 @@ if TYPE_CHECKING:
 
 
 def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[Node | None, int]:
-    """Return the smallest node in `rows` that a pod can run on, and how many such pods it holds when empty.
+    """Return the smallest node in `rows` that a pod can run on, and how many such pods fit on that node when the node
+    is empty.
 
-    Return (None, 0) if there is none.
+    Return (None, 0) if there is no such node.
     """
     table, spec = cluster_state.nodes, task.pod.spec
     holds = np.full(len(rows), float(1 << 20))
@@ -43,8 +44,8 @@ def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[N
 def unused_limits(state: ClusterState, pool: NodePool, task: Task) -> dict[str, float]:
     """Return how much of each limit of a node pool is still available for a pod's nodes.
 
-    Empty nodes that do not suit the pod are not counted, as the autoscaler would remove them. Nor are booting nodes,
-    which a trial adds again.
+    Two kinds of nodes do not count against the limits: empty nodes that do not suit the pod, since the autoscaler would
+    remove them, and booting nodes, since a trial adds them again.
     """
     unused = limits_of(pool)
     for row in rows_of(state, pool).tolist() if unused else ():

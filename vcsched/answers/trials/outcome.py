@@ -83,9 +83,9 @@ def _places(job: Job) -> list[tuple[str, int]]:
 def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Helps:
     """Return the changes that would let the job `args["key"]` start, each with its outcome.
 
-    Call this only in a `Branch`; each idea is tried in a further one. All waiting jobs compete in a trial, so an idea
-    that only helps another job is left out. A job that starts without any change, once terminating pods are gone, gets
-    no advice. For a running job, such as a Deployment that scales up, an idea must place one more pod.
+    Call this only in a `Branch`; each idea is tried in a further `Branch`. All waiting jobs compete in a trial, so an
+    idea that only helps another job is left out. A job that starts without any change, once terminating pods are gone,
+    gets no advice. For a running job, such as a Deployment that scales up, an idea must place one more pod.
     """
     key: str = args["key"]
     cluster, state = SimulatedCluster(cache, scheduler, args.get("hidden", ())), cache.cluster_state
@@ -153,7 +153,10 @@ class _Tries:
         return Helps(self.found, self._untried, self._tried, running)
 
     def first_of(self, alternatives: Iterable[Idea]) -> None:
-        """Keep the first idea that lets the job start. Give up at one that takes too long."""
+        """Try ideas in order, and keep the first that lets the job start.
+
+        Stop early if the trial of an idea takes too long.
+        """
         too_few = 0
         for idea in alternatives:
             if (seen := self.seen(idea.news)) is None:
@@ -165,10 +168,10 @@ class _Tries:
             too_few = idea.nodes
 
     def _with_least_raise(self, idea: Idea, seen: dict[str, Any]) -> tuple[Idea, dict[str, Any]]:
-        """Find by bisection the smallest raise of a queue with which an idea still works; return that idea and its
-        outcome.
+        """Reduce an idea that raises a queue's limit to the smallest raise that still works. Return the reduced idea
+        and its outcome.
 
-        The original amount is often the smallest, so one step less is tried first.
+        The search is a bisection. The original amount is often the smallest, so one step less is tried first.
         """
         for name, steps in idea.steps:
             lowered, works, count, fails = idea.lowered, 0, 1, steps + 1
@@ -228,7 +231,10 @@ class _Tries:
 
 
 def _tried(cluster: SimulatedCluster, news: list[Inbound], key: str, least_placed: int) -> dict[str, Any]:
-    """Return the `outcome` after some events. `nodesOfOthers` are the nodes to which only other jobs were bound."""
+    """Apply the events `news`, and return the `outcome` for the job `key`.
+
+    The extra field `nodesOfOthers` lists the nodes that received pods of other jobs, but no pod of this job.
+    """
     if cluster.expects_nodes():
         cluster.session()  # or other jobs would take an idea's nodes in place of those that were ordered for them
     cluster.apply_events(news)

@@ -160,7 +160,10 @@ def _outcome(cluster: SimulatedCluster, key: str) -> Prediction:
 
 
 def _without_new_nodes(cluster: SimulatedCluster, job: Job, state: ScaleUp) -> Prediction:
-    """Return the outcome of a job that would wait for new nodes, with what it would evict if the autoscaler refused."""
+    """Return the outcome of a job that would wait for new nodes.
+
+    The outcome includes the pods that the job would evict if the autoscaler refused to add nodes.
+    """
     state.fail("a trial buys no nodes", cluster.cache.steady())
     cluster.cache.accounting.touch(job)
     cluster.cache.cluster_state.changes += 1
@@ -225,7 +228,9 @@ def _check_is_read(cache: SchedulerCache, scheduler: Scheduler, field: str, reso
 
 
 def ignored_fields(scheduler: Scheduler) -> dict[str, str]:
-    """Return the fields of a queue that no configured plugin reads, each with the cause."""
+    """Return the fields of a queue's spec that no configured plugin uses, each with the reason why the field is
+    ignored.
+    """
     plugins = {entry.name for entry in scheduler.configuration.entries()}
     unread = {field: readers for field, readers in READERS.items() if plugins.isdisjoint(readers)}
     return {field: f"the configuration lacks plugin {' or '.join(readers)}" for field, readers in unread.items()}

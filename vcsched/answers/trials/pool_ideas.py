@@ -28,7 +28,7 @@ _AT_MAXIMUM = re.compile("exceed limits|node limits|max node group size")  # in 
 def higher_maximum(cache: SchedulerCache, job: Job) -> Iterator[Idea]:
     """Yield ideas that raise the limits of one of the job's node pools.
 
-    An idea states no amount if only the autoscaler's refusal shows that a limit was reached.
+    Sometimes a limit is known only because the autoscaler has refused a node. The idea then states no amount.
     """
     state = job.scale_up
     if state is None or (task := state.task) is None or not cache.part(Autoscaler).adds_nodes_for(task):

@@ -1,7 +1,7 @@
 """The run times that a simulation of the future assumes for pods that state none.
 
 Jobs that have ended are mostly short, because the long ones are still running. The distribution of run times is
-therefore estimated from both, by the method of Kaplan and Meier.
+therefore estimated from both ended and running jobs, by the method of Kaplan and Meier.
 """
 
 from bisect import bisect_left, bisect_right
@@ -19,7 +19,7 @@ _GOLDEN = 0.6180339887498949
 
 
 class RunTimes:
-    """The distribution of run times, from those of finished jobs and the ages of running ones."""
+    """The distribution of run times, estimated from the run times of finished jobs and the ages of running jobs."""
 
     def __init__(self, finished: Iterable[float], running: Iterable[float]) -> None:
         self._lengths, ages = sorted(finished), sorted(running)
@@ -39,10 +39,11 @@ class RunTimes:
         return cls(state.lengths.recorded(), ages)
 
     def left_s(self, key: str, ran_s: float) -> float:
-        """Return how much longer a pod of the job `key` is assumed to run.
+        """Return how much longer a pod of the job `key` is assumed to run, after `ran_s` seconds so far.
 
-        Each job gets its own quantile. The first is the median, and the others spread evenly between 0 and 1, so the
-        result needs no random numbers. Beyond all recorded run times, half of the jobs run as long again.
+        Each job is assigned a fixed quantile of the distribution. The first job gets the median, and later jobs get
+        quantiles that spread evenly between 0 and 1. So no random numbers are needed. If a pod has already outlasted
+        all recorded run times, its median remaining time is its run time so far.
         """
         quantile = self._quantiles.setdefault(key, (0.5 + len(self._quantiles) * _GOLDEN) % 1)
         first = bisect_right(self._lengths, ran_s)

@@ -37,7 +37,10 @@ _MAX_SCALE_UP_SESSIONS = 8  # in one call of `session`
 
 
 class SimulatedCluster:
-    """Runs sessions and applies their writes. Use it only in a branch: it disconnects the cache for good."""
+    """Runs simulated sessions and applies their writes.
+
+    Use it only in a `Branch`, because it permanently disconnects the cache from the API server.
+    """
 
     def __init__(self, cache: SchedulerCache, scheduler: Scheduler, hidden: Container[str] = ()) -> None:
         self.cache = cache
@@ -109,12 +112,15 @@ class SimulatedCluster:
         self.apply_events(news)
 
     def bound_nodes(self) -> set[str]:
-        """Return the names of the nodes to which pods were bound that have not started."""
+        """Return the names of the nodes that have received a pod since the last call of `start_bound_pods`."""
         return {bind.node for bind in self._binds}
 
     def start_bound_pods(self) -> list[Task]:
-        """Start the pods that were bound since the last call, and return them. Until then they have no start time and
-        cannot be evicted, and their jobs still count as admitted."""
+        """Start the pods that were bound since the last call, and return those pods.
+
+        A bound pod that has not been started has no start time and cannot be evicted. The pod's job still counts as
+        admitted, not as running.
+        """
         tasks, now = self.cache.cluster_state.tasks, datetime.fromtimestamp(self.cache.clock(), UTC)
         binds, self._binds = [bind for bind in self._binds if bind.uid in tasks], []
         later = self.cache.placeholders.apply_in_simulation()
@@ -154,7 +160,7 @@ class SimulatedCluster:
 
 
 def running(pod: Pod, bind: Bind, now: datetime) -> Pod:
-    """Return the pod after its bind and its start."""
+    """Return a copy of a pod that is bound as `bind` says and has started at `now`."""
     meta = pod.metadata
     if bind.annotations:
         meta = replace(meta, annotations=meta.annotations | bind.annotations)

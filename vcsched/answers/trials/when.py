@@ -91,8 +91,10 @@ _UNKNOWN |= {"needs_autoscaler": False}
 def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Estimate | None:
     """Estimate when the PodGroup or job `args["key"]` starts; None if it is unknown. Call this only in a `Branch`.
 
-    `args["deadlines"]` may have the unix time at which each batch/v1 Job is stopped, by `scoped_uid`, and
-    `args["vcjob_manifests"]` the JSON of the vcjobs that have no pods yet, by the key of their PodGroup.
+    Two arguments are optional:
+
+    - `args["deadlines"]`: the unix time at which each batch/v1 Job is stopped, by `scoped_uid`.
+    - `args["vcjob_manifests"]`: the JSON of each vcjob that has no pods yet, by the key of the vcjob's PodGroup.
     """
     job = cache.cluster_state.jobs.get(args["key"]) or owned_by(cache.cluster_state, args["key"])
     job = job or podless_job(cache, args)
@@ -202,13 +204,19 @@ def is_grounded(ground: Ground, learned_from: int) -> bool:
 
 
 def _deferral_ends_in_s(cache: SchedulerCache) -> float:
-    """Return in how many seconds a job that may not evict yet is next tried again; infinity if none waits so."""
+    """Return the seconds until the next deferral ends, or infinity if there is none.
+
+    A deferral is a period in which a pending job may not evict yet.
+    """
     ends = [job.deferral.until for job in cache.cluster_state.pending_jobs().values() if job.deferral is not None]
     return min([end - cache.clock() for end in ends if end > cache.clock()], default=math.inf)
 
 
 def _latest(course: Mapping[str, Any]) -> int | None:
-    """Return a simulation's start time as the upper end of a range, or None if the job may really start later."""
+    """Return the start time from a simulation's result, for use as the upper end of an estimate.
+
+    Return None if the job may really start later than simulated.
+    """
     seconds: int | None = None if course["too_early"] else course["seconds"]
     return seconds
 
@@ -251,11 +259,14 @@ def _course(cluster: SimulatedCluster, key: str, future: Future, horizon_s: floa
 class Future:
     """One simulation of the cluster's future, in which pods end and sessions run on a simulated clock.
 
-    `ended` counts the pods that have ended, and `known` those whose end was not assumed. `has_guessed` says that a pod
-    ended at an assumed or a learned time. `expired` has the jobs that reached their deadline while they waited.
+    - `ended`: the number of pods that have ended.
+    - `known`: how many of those pods ended at a time that was not assumed.
+    - `has_guessed`: whether some pod ended at an assumed time, or at a time learned from identical pods.
+    - `expired`: the jobs that reached their deadline while they waited.
+    - `has_merged`: whether several tasks of arrays ended in the current step.
 
-    The tasks of arrays end one at a time, so that a gang does not find all their nodes free. With `merges_tasks` and
-    `MANY_PODS` they share sessions like other pods, and `has_merged` says that several ended in the current step.
+    The tasks of an array normally end one at a time, so that a gang does not find all the array's nodes free at once.
+    With `merges_tasks`, in a cluster of at least `MANY_PODS` pods, several tasks may end in one step, as other pods do.
     """
 
     def __init__(
@@ -288,11 +299,19 @@ class Future:
         cluster.simulate_autoscaler()
 
     def basis(self) -> dict[str, Any]:
-        """Return how many pods have ended, how many at a known time, and whether any end is assumed or stated."""
+        """Return what the simulation's result is based on.
+
+        - `ended`: the number of pods that have ended.
+        - `known`: how many of those pods ended at a known time.
+        - `assumes`: whether some pod has an assumed end.
+        - `states`: whether some pod has a stated end.
+        """
         return {"ended": self.ended, "known": self.known, "assumes": self._assumes, "states": self._states}
 
     def has_stated_ends(self) -> bool:
-        """Return whether a timer runs, or any pod is terminating, or has a stated run time or a deadline."""
+        """Return whether anything is due at a known time: a timer, the end of a terminating pod, or a pod's stated run
+        time or deadline.
+        """
         state = self._cluster.cache.cluster_state
         return self._next_timer() < math.inf or any(
             task.status == RELEASING or state.lengths.declared_s(task) or self._deadline(task)
@@ -345,7 +364,7 @@ class Future:
         )
 
     def _end_pods(self) -> list[Pod]:
-        """End the next pods, and return the tasks of arrays that follow them."""
+        """End the pods that are due next. Return the new pods that arrays create in place of the ended pods."""
         ended, next_tasks = [], []
         for pod in self._next_to_end():
             ended.append(pod)
@@ -359,7 +378,9 @@ class Future:
         return next_tasks
 
     def _complete_workloads(self, ended: list[Pod], next_tasks: list[Pod]) -> None:
-        """Release the jobs that wait for a workload whose last pod is among `ended`."""
+        """Complete each workload whose last pod is among `ended`, so that the jobs that depend on the workload stop
+        waiting.
+        """
         cache, going_on = self._cluster.cache, {pod.metadata.owner_references for pod in next_tasks}
         last = [pod for pod in ended if pod.metadata.owner_references not in going_on]
         for job in {cache.cluster_state.tasks[pod.metadata.uid].job for pod in last}:
@@ -367,7 +388,10 @@ class Future:
                 cache.part(Dependencies).outcomes.assume_success(job)
 
     def _decide(self) -> Iterator[float]:
-        """Run a session, and further ones while they evict pods. Yield the seconds passed after each."""
+        """Run a session, and repeat as long as the last session evicted pods.
+
+        After each session, yield the simulated seconds so far.
+        """
         cluster = self._cluster
         for _ in range(EVICTING_SESSIONS):
             evicted = cluster.evicted.total()
@@ -383,7 +407,9 @@ class Future:
                 return
 
     def _next_to_end(self) -> Iterator[Pod]:
-        """Yield the pods that end before the next session, and move the clock to it."""
+        """Yield the pods that end before the next session, and advance the simulated clock to the time of that
+        session.
+        """
         self._passed = max(self._passed, self._ends[0][0])
         last = _step_after(self._passed) if self._is_large else self._passed * (1 + GRAIN)
         before, seen = self.ended, set()
@@ -438,9 +464,10 @@ class Future:
                 heapq.heappush(self._ends, (self._passed + self._pace * left_s, task.uid, False))
 
     def _guess_before_limit(self, task: Task, ran_s: float) -> float | None:
-        """Return the assumed remaining run time of a pod that states none, if it ends before its queue's time limit.
+        """Return the assumed remaining run time of a pod that states no run time.
 
-        Otherwise return None. Most jobs end long before a limit that their users have not chosen.
+        Return None if the pod would reach its queue's time limit first. Most jobs end long before a limit that their
+        users have not chosen.
         """
         lengths = self._cluster.cache.cluster_state.lengths
         if not task.limit_s or self._pace == NEVER or lengths.seen < ENOUGH_JOBS or task.work_kind == INTERACTIVE:
@@ -456,5 +483,7 @@ class Future:
 
 
 def _awaits_its_gang(task: Task) -> bool:
-    """Return whether a pod on a node cannot do its work, because pods of its gang's minimum are pending."""
+    """Return whether a pod on a node is unable to work because its gang is still below its minimum, with pods
+    pending.
+    """
     return task.job is not None and bool(task.job.pending) and not task.job.has_started()

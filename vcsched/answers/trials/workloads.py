@@ -154,7 +154,11 @@ def is_predictable(kind: tuple[str, str]) -> bool:
 
 
 def caveat(obj: Obj) -> str:
-    """Return how a setting of its operator, which is not in the file, would change a workload's minimum, or ""."""
+    """Return a caveat if a workload's minimum depends on a setting of the workload's operator, which the manifest does
+    not show.
+
+    Otherwise return "".
+    """
     if not obj["apiVersion"].startswith(f"{kinds.RAY}/"):
         return ""
     spec = mapping(obj, "spec.rayClusterSpec") or mapping(obj, "spec.rayClusterConfig") or obj["spec"]
@@ -164,8 +168,10 @@ def caveat(obj: Obj) -> str:
 
 
 def made_of(obj: Obj, classes: Classes) -> Iterator[Obj]:
-    """Yield what exists once the controller has seen a workload, beginning with the workload itself if gangs are
-    derived from its kind. Raises `ManifestError`."""
+    """Yield the objects that exist once a workload's controller has processed the workload.
+
+    The workload itself comes first, if gangs are derived from its kind. Raises `ManifestError`.
+    """
     if (kind := (obj["apiVersion"], obj["kind"])) in kinds.BY_KIND:
         yield obj
     try:

@@ -101,8 +101,10 @@ def namespace_or_default(namespace: str, daemon: str) -> str:
 
 
 def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str = "", method: str | None = None) -> Any:
-    """Return the decoded answer at `path` of the scheduler at `daemon`, or by default of the cluster's leader. Raises a
-    `ClickException` that names the next step; its exit status is 2 for an invalid request."""
+    """Return the decoded answer at `path` of the scheduler at `daemon`, or by default of the cluster's leader.
+
+    Raises a `ClickException` whose message tells the user what to do next. The exit status is 2 for an invalid request.
+    """
     if not query.get("namespace"):  # the scheduler knows only namespaces that have jobs
         query = {**query, "own": namespace_or_default("", daemon)}
     target, data = f"{path}?{urllib.parse.urlencode(query)}", body.encode() if body else None
@@ -127,8 +129,8 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
 def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
     """Find a scheduler, send it a request, and return the status and body of the answer.
 
-    A scheduler or simulator on this machine comes before the leader in the kubeconfig's cluster, unless a cluster
-    option is given or the command runs as a kubectl plugin.
+    A scheduler or simulator on this machine is preferred to the leader in the kubeconfig's cluster. That preference
+    does not apply if a cluster option is given, or if the command runs as a kubectl plugin.
     """
     ctx = click.get_current_context(silent=True)
     is_plugin = ctx is not None and ctx.command_path.startswith("kubectl ")
@@ -178,7 +180,9 @@ def _direct(daemon: str, token: str, method: str, target: str, data: bytes | Non
 
 
 def _check_token(token: str, url: str) -> None:
-    """Raise `WrongUseError` if a token cannot be a header, or would leave this machine without TLS."""
+    """Raise `WrongUseError` if a token is not valid in an HTTP header, or would be sent to another machine without
+    TLS.
+    """
     if not (token.isascii() and token.isprintable()):
         raise WrongUseError("--token has a line break or another character that no token has")
     with suppress(ValueError):  # a host name, or no URL at all

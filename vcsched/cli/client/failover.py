@@ -38,7 +38,8 @@ class Request(NamedTuple):
 def patiently(send: Callable[[], Answer]) -> Answer:
     """Repeat a request until a leader answers or time is up, and return the last answer.
 
-    Once a command has waited the full time, its later requests are not repeated until one of them is answered.
+    If a command has already waited the full time once, its later requests are sent only once each. Retries resume after
+    a leader has answered.
     """
     ctx = click.get_current_context(silent=True)
     notes = ctx.meta if ctx is not None else {}

@@ -48,7 +48,10 @@ def may_forward(login: Login, home: str) -> bool:
 
 
 def forwarded(login: Login, home: str, request: Request, lease: str = "volcano", port: int = 0) -> Answer:
-    """Ask each replica by port-forward until the leader answers. `port` is by default that of the health checks."""
+    """Send a request to each replica by port-forward until the leader answers.
+
+    The default `port` is the port of the health checks.
+    """
     with connected(login) as cluster:
         pods = _replicas(cluster, home, lease)
     if not pods:
@@ -66,8 +69,10 @@ def forwarded(login: Login, home: str, request: Request, lease: str = "volcano",
 
 
 def _replicas(cluster: Cluster, home: str, lease_name: str) -> list[Any]:
-    """Return the scheduler's pods, the holder of the lease first. Only the scheduler's namespace is searched, since any
-    user can give a pod its label."""
+    """Return the scheduler's pods, the holder of the lease first.
+
+    Only the scheduler's namespace is searched, since any user can put the scheduler's label on a pod.
+    """
     pods: list[Any] = cluster.request("GET", f"/api/v1/namespaces/{home}/pods", query=_PODS)["items"] or []
     path = f"/apis/coordination.k8s.io/v1/namespaces/{home}/leases/{lease_name}"
     try:
@@ -79,9 +84,10 @@ def _replicas(cluster: Cluster, home: str, lease_name: str) -> list[Any]:
 
 
 def ask_pod(login: Login, pod: Any, request: Request, port: int, needs: str) -> Answer:
-    """Send a request to one pod by port-forward.
+    """Send a request to one pod by port-forward, and return the status and the body.
 
-    If the pod cannot be reached, return 502 and a text that names the flag it `needs`.
+    If the pod cannot be reached, return 502 with an error text. The text says that the pod must run with the flag
+    `needs`.
     """
     name, home = pod["metadata"]["name"], pod["metadata"]["namespace"]
     ports = (each for container in pod["spec"]["containers"] for each in container.get("ports") or ())

@@ -1,4 +1,7 @@
-"""An event loop for synchronous code, also in a thread that runs one already, as that of a notebook does."""
+"""Runs coroutines from synchronous code.
+
+This also works in a thread that already runs an event loop, as in a notebook.
+"""
 
 import asyncio
 import threading

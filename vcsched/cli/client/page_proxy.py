@@ -20,10 +20,11 @@ _PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would le
 class PageProxy(ThreadingHTTPServer):
     """A local HTTP server that forwards the browser's requests for the web page to the scheduler.
 
-    `send` forwards one request, and may raise `click.ClickException`. `own` is the user's namespace.
+    - `send`: forwards one request, and may raise `click.ClickException`.
+    - `own`: the user's namespace.
 
-    The constructor fetches the page once before it listens, and raises `click.ClickException` if no scheduler answers.
-    Only that request waits for a failover, since the page retries by itself.
+    The constructor fetches the page once before listening, and raises `click.ClickException` if no scheduler answers.
+    Only that first request waits for a failover, since the page retries later requests by itself.
     """
 
     def __init__(self, address: tuple[str, int], send: Callable[[Request], Answer], own: str = "") -> None:

@@ -19,9 +19,10 @@ def poll[T](
     until: Callable[[T], object] = bool,
     despite: Callable[[BaseException], bool] = _never,
 ) -> T:
-    """Call `look` until its result satisfies `until`, or for `timeout_s`, and return its last result.
+    """Call `look` until its result satisfies `until`, or until `timeout_s` has passed. Return the last result.
 
-    An error for which `despite` is true is raised only if the last call raises it; any other is raised at once.
+    If `look` raises an error for which `despite` returns true, polling continues. Such an error is raised only if it
+    comes from the last call. Any other error is raised at once.
     """
     from tenacity import Retrying
 

@@ -2,8 +2,9 @@
 
 The scheduler is shown a token that names the user and is of no use at the API server (`kube.caller_tokens`).
 
-A leader whose sessions fail is not ready, but can say why jobs wait. It is reached through a second Service, which
-includes unready pods. That one is asked last, since it also keeps the pods of a dead node, where a request hangs.
+A leader whose sessions fail is not ready, but can still say why jobs wait. Such a leader is reached through a second
+Service, which includes unready pods. The second Service is tried last, because it also includes the pods of dead nodes,
+which never answer.
 """
 
 import time
@@ -35,8 +36,8 @@ class NoAccessError(click.ClickException):
 class ServiceProxy:
     """Sends requests to the scheduler in the namespace `home`, through the API server's Service proxy.
 
-    `token` is the value of --token, or "" to request one. A requested token is reused for half of its lifetime, since
-    the scheduler caches its reviews by token.
+    `token` is the value of --token. If it is "", a token is requested from the API server. A requested token is reused
+    for half of its lifetime, since the scheduler caches its permission checks by token.
     """
 
     def __init__(self, login: Login, home: str, token: str) -> None:
@@ -49,7 +50,10 @@ class ServiceProxy:
         self._cached = "", 0.0  # the token, and the time at which it is replaced
 
     def send(self, request: Request) -> Answer:
-        """Return the answer of the leader, or else of a standby or of the proxy. Raises `click.ClickException`."""
+        """Send a request and return the leader's answer.
+
+        If no leader answers, return the answer of a standby or of the proxy itself. Raises `click.ClickException`.
+        """
         token = self._given or self._token()
         answer = self._ask(_READY_PODS, token, request)
         if answer[0] == 503 and answer[1].startswith((STANDBY.encode(), _NO_ENDPOINTS)):

@@ -1,7 +1,9 @@
-"""`vcsched demo`: the scheduler and the controllers at work on an embedded cluster, with nothing to install.
+"""`vcsched demo`: shows the scheduler and the controllers at work on an embedded cluster, with nothing to install.
 
-`story` has the objects that are submitted and the expected result, `stage` runs the processes, `audience` watches the
-API as any user could, `view` draws.
+- `story`: the objects that are submitted, and the expected result.
+- `stage`: runs the processes.
+- `audience`: watches the API as any user could.
+- `view`: draws the output.
 """
 
 from vcsched.cli.demo.command import demo

@@ -17,9 +17,10 @@ _DASH = " — "
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The current state of one set of the demo's gangs, as a row of its table.
+    """The current state of one set of the demo's gangs, as a row of the demo's table.
 
-    `whole` counts the gangs that are fully placed. `broken` counts those that are partly placed, which must not last.
+    - `whole`: the number of gangs that are fully placed.
+    - `broken`: the number of gangs that are only partly placed. No gang may stay in that state.
     """
 
     name: str
@@ -36,7 +37,10 @@ class Row:
 
 
 class Audience:
-    """Observes the demo's pods and PodGroups through the API, as any user could. Pass `take` to their reflectors."""
+    """Observes the demo's pods and PodGroups through the API, as any user could.
+
+    Use `take` as the callback of the reflectors for both kinds.
+    """
 
     def __init__(self, story: Story) -> None:
         self._story = story

@@ -1,10 +1,15 @@
 """What the demo submits, and the expected result.
 
-Sizes are in proportion to the number of nodes, so the result looks the same with 50 nodes and with 3,000: two queues
-of weight 2 and 1 that together ask for a sixth more than the cluster has, a queue whose limit admits half of its
-gangs, a gang that fits no node, one that must stay in one rack, one with a new disk for each pod, a Job, a vcjob, a
-ReplicaSet and plain pods. The total is about what admission allows (1.2 times the cluster), so the weights decide the
-shares and not the order of arrival.
+Sizes are proportional to the number of nodes, so the result looks the same with 50 nodes and with 3,000. The demo
+submits:
+
+- two queues of weight 2 and 1 that together ask for a sixth more than the cluster has;
+- a queue whose limit admits half of its gangs;
+- a gang that fits no node, a gang that must stay in one rack, and a gang with a new disk for each pod;
+- a Job, a vcjob, a ReplicaSet and plain pods.
+
+The total is about what admission allows (1.2 times the cluster), so the weights decide the shares and not the order of
+arrival.
 
 The pods of a vcjob are created only after its admission, when the others may have filled the cluster. Its queue
 therefore has a guarantee.
@@ -121,7 +126,7 @@ def _template(each: Set) -> Obj:
 
 
 def _job(each: Set) -> Obj:
-    """Return a Job that an annotation makes a gang."""
+    """Return a Job with an annotation that makes its pods a gang."""
     template = _template(each)
     template["metadata"]["annotations"] = {GROUP_MIN_MEMBER: str(each.size)}
     meta = {"name": each.name, "namespace": "default"}

@@ -57,11 +57,12 @@ def explain(
 
 
 def look_up(about: Target, word: str, namespace: str, daemon: str, token: str, *, trial: str, ended: bool) -> Any:
-    """Return the scheduler's explanation of an object, or the history's timeline of a job that the scheduler does not
-    know.
+    """Return the scheduler's explanation of an object. For a job that the scheduler does not know, return the job's
+    timeline from the history.
 
-    With `ended`, the timeline is also preferred for a job that has ended. If `trial` is "", the request waits until the
-    advice is complete; otherwise the caller polls for it under that name.
+    - `ended`: also prefer the timeline for a job that the scheduler knows, if the job has ended.
+    - `trial`: a name under which the caller will poll for the advice. If it is "", the request waits until the advice
+      is complete.
     """
     try:
         answer = answer_about(lambda each: _about(each, trial, daemon, token), about, word, namespace, daemon, token)
@@ -82,7 +83,7 @@ def look_up(about: Target, word: str, namespace: str, daemon: str, token: str, *
 
 
 def is_timeline(answer: Any) -> bool:
-    """Return whether an answer of `look_up` is the history's."""
+    """Return whether an answer of `look_up` is a timeline from the history."""
     return "job" in answer
 
 
@@ -97,7 +98,8 @@ def _job_in(answer: Any, about: Target) -> tuple[Any, bool]:
 def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: str, output: str) -> None:
     """Print the scheduler's explanation of one object, or the timeline of a job that has ended.
 
-    JSON and YAML output keeps the scheduler's form as long as that knows the job, and waits for the complete advice.
+    JSON and YAML output uses the scheduler's answer for as long as the scheduler knows the job. Those formats wait for
+    the complete advice.
     """
     is_text = output in ("table", "wide")
     trial = os.urandom(8).hex() if is_text else ""

@@ -9,7 +9,7 @@ from vcsched.conf.duration import age
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     """Return the answer about a pod as lines of text.
 
-    With `wide`, each suggested change also names the nodes it leads to.
+    With `wide`, each suggested change also names the nodes on which the job would then run.
     """
     _, _, name = answer["pod"].partition("/")
     group = answer["group"]

@@ -63,8 +63,9 @@ def reason(why: dict[str, str] | None, nodes: dict[str, Any] | None) -> list[str
 
 
 def trouble(group: dict[str, Any]) -> list[str]:
-    """Return the lines about a job's problem outside scheduling, such as a failed pod, and about why its other pods
-    wait.
+    """Return the lines about a job's problem that is unrelated to scheduling, such as a failed pod.
+
+    Further lines say why the job's other pods wait.
     """
     if not (found := group.get("trouble")):
         return []
@@ -110,9 +111,9 @@ def ahead(found: dict[str, Any] | None) -> list[str]:
 
 
 def helps(found: dict[str, Any] | None, wide: bool) -> list[str]:
-    """Return a line for each change that would let a job start, with the pods it would evict.
+    """Return a line for each change that would let a job start, with the pods that would be evicted.
 
-    `wide` also names the job's nodes.
+    With `wide`, the line also names the nodes that the job would get.
     """
     if found is None:
         return []
@@ -129,7 +130,10 @@ def _leads_to(helped: dict[str, Any], wide: bool) -> str:
 
 
 def gang(held: dict[str, Any]) -> str:
-    """Return the `gang` line: how many pods are created and placed, and how many are needed if these are too few."""
+    """Return the `gang` line: how many pods are created and how many are placed.
+
+    If there are too few, the line also says how many are needed.
+    """
     failed, succeeded = (held["statuses"].get(status, 0) for status in ("failed", "succeeded"))
     placed = held["placed"] - succeeded
     text = f"{number(held['created'] + failed, 'pod')} created, {placed:,} placed"

@@ -52,7 +52,7 @@ def jobs_of(pod: Obj) -> Iterator[tuple[str, str | None]]:
 def find_by_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Found | None:
     """Find a job by name through its pods, or return None.
 
-    Without `kind`, choose the first kind that has all pods of that name.
+    If the name matches several kinds, choose the kind whose pods include all the others.
     """
     members: dict[str, set[str]] = defaultdict(set)
     for pod in items(cluster.request("GET", KINDS[Pod].path(namespace)), "items"):

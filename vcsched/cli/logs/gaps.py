@@ -47,10 +47,10 @@ def _gaps_by_name(job: Progress, seen: set[str]) -> Iterator[str]:
 
 
 def _resumed(job: Progress) -> float:
-    """Return when a Job was resumed after a suspension that deleted the pods of all ranks, or infinity.
+    """Return the unix time at which a Job was resumed after a suspension that deleted all its pods, or infinity.
 
-    A suspension and a resumption are two changes of the spec. A Job that is created suspended, for Kueue or `--after`,
-    has only one, and has lost no pods.
+    Suspending and resuming change the spec twice, which `metadata.generation` shows. A Job that was created suspended,
+    for Kueue or `--after`, has had only one change, and has lost no pods.
     """
     if (at(job.obj, "metadata.generation") or 1) > 2 and at(job.obj, "spec.parallelism") == len(job.ranks):
         for each in items(job.obj, "status.conditions"):

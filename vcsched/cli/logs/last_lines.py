@@ -1,6 +1,7 @@
-"""The pods that made a job fail and the ends of their logs, for `explain`. They are read with the user's own rights.
+"""Finds the pods that made a job fail, and the last lines of their logs, for `explain`.
 
-Logs can tell which pod failed first, but the scheduler and the history read none. So their answers are corrected here.
+Pods and logs are fetched with the user's own permissions. Logs can show which pod failed first, but the scheduler and
+the history have no access to logs. So this module corrects the answers of the scheduler and the history.
 """
 
 from contextlib import suppress
@@ -35,10 +36,10 @@ class FailedJob:
         }
 
     def restate(self, part: Obj, field: str) -> None:
-        """Rewrite the sentence `part[field]` so that it blames the pods that the logs show to have failed first.
+        """Rewrite the sentence `part[field]` so that it blames the pods that failed first according to the logs.
 
-        `part` is a job's trouble or the last entry of its timeline. The sentence stays if a pod that it blames is gone
-        or has not failed.
+        `part` is the `trouble` of a job's answer, or the last entry of the job's timeline. The sentence stays unchanged
+        if it blames a pod that is gone or has not failed.
         """
         if self._failed_tasks in part.get(field, "").split("; "):
             self._failed_tasks = ""

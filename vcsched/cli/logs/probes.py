@@ -1,4 +1,7 @@
-"""Finds nodes that die while their logs are followed. The streams stay open, and Kubernetes needs about 50 s."""
+"""Detects nodes that die while the logs of their pods are followed.
+
+The log streams of a dead node stay open, and Kubernetes needs about 50 s to notice the failure.
+"""
 
 import asyncio
 import re
@@ -18,8 +21,10 @@ _UNREACHABLE = re.compile("no route to host|is unreachable|i/o timeout|timed out
 
 
 class NodeProbes:
-    """Detects dead nodes by requesting an empty log from each node whose followed logs are silent, least recently
-    checked first.
+    """Detects dead nodes by requesting an empty log from them.
+
+    A node is probed only while the followed logs of its pods are silent. The node that was checked least recently comes
+    first.
     """
 
     def __init__(self, job: Progress) -> None:

@@ -103,9 +103,10 @@ class Progress:
         return self.ranks[index] if index is not None and index < len(self.ranks) else index
 
     def stated_pods(self, *, with_dependent: bool = True) -> list[str]:
-        """Return the names of the pods that a vcjob asks for. Those of other kinds cannot be foreseen.
+        """Return the names of the pods that a vcjob's spec asks for. The list is empty for other kinds, whose pod names
+        cannot be predicted.
 
-        Without `with_dependent`, a task that has `dependsOn` and no pod is taken as never started.
+        If `with_dependent` is false, a task with `dependsOn` is left out unless the task already has a pod.
         """
         prefix = f"{self.obj['metadata']['name']}-"
         started = {pod["metadata"]["name"].removeprefix(prefix).rpartition("-")[0] for pod in self.pods}
@@ -193,9 +194,9 @@ class Progress:
             return {}
 
     async def _replacement(self, obj: Obj) -> Obj:
-        """Return the job by which `vcsched update` has replaced the deleted one, or an empty dict.
+        """Return the job that `vcsched update` has created in place of the deleted job, or an empty dict.
 
-        `obj` is the object that now has its name, if any.
+        `obj` is the object that now has the deleted job's name, if there is one.
         """
         if self.found.source not in (kinds.JOB, VCJOB):
             return {}
@@ -252,7 +253,7 @@ class Progress:
     async def _list_pods(self) -> list[Obj]:
         """List the job's pods, by label if its kind has one.
 
-        Pods that a deleted job of the same name has left are skipped.
+        Pods left over from a deleted job of the same name are skipped.
         """
         source, meta = self.found.source, self.obj["metadata"]
         if source.family == BY_PODS:
@@ -312,7 +313,7 @@ class Progress:
         return failures_text(first, lambda alike: self.called(*map(self.pod_of, alike)))
 
     def pod_of(self, end: Exit) -> Obj:
-        """Return the pod of one of `first_failures`."""
+        """Return the pod for one entry of `first_failures`."""
         return next(pod for pod in self.pods if pod["metadata"]["name"] == end.pod)
 
     def failed_tasks(self) -> str:
@@ -324,7 +325,10 @@ class Progress:
         return [index for span in arrays.spans_of(text(self.obj, "status.failedIndexes")) for index in span]
 
     def retried_failures(self) -> list[Exit]:
-        """Return the failures of the pods that the Job will replace. Its back-off may delay that for minutes."""
+        """Return the failures of the pods that the Job will replace.
+
+        The Job's back-off may delay the replacement for minutes.
+        """
         if self.found.source is not kinds.JOB or self.end or self.found.source.status_of(self.obj).state:
             return []
         spec, final = mapping(self.obj, "spec"), set(self._failed_indexes())
@@ -336,8 +340,8 @@ class Progress:
     def first_failures(self) -> list[Exit]:
         """Return the failures that caused the job to fail.
 
-        For an array, this is the failure of its lowest failed task. For any other job, it is `failed_first` of the last
-        attempt, whose first failure need not be the one that used up the Job's retries.
+        For an array, return the failure of the lowest-numbered failed task. For any other job, return `failed_first` of
+        the last attempt. That first failure need not be the failure that used up the Job's retries.
         """
         failed = [pod for pod in self.pods if at(pod, "status.phase") == "Failed"]
         by_rank = {_index(pod): pod for pod in failed}
@@ -354,7 +358,10 @@ class Progress:
         return failed_first(map(self._exit, failed))
 
     async def compare_logs(self) -> None:
-        """Read the time of the last line of each pod that may have failed first, for `first_failures`."""
+        """Fetch the time of the last log line of each pod that may have failed first.
+
+        `first_failures` uses these times.
+        """
         if 1 < len(first := self.first_failures()) <= _MOST_COMPARED:
             await asyncio.gather(*map(self._read_last_line, first))
 
@@ -382,7 +389,9 @@ class Progress:
 
 
 def _has_retry(pod: Obj, limit: int) -> bool:
-    """Return whether the index of a failed pod has a retry left, or its failure uses none."""
+    """Return whether a failed pod will be retried: its index has a retry left, or the failure does not count against
+    the retry limit.
+    """
     used = number_in(mapping(pod, "metadata.annotations").get(keys.INDEX_FAILURES)) or 0
     conditions = ((each.get("type"), each.get("status")) for each in items(pod, "status.conditions"))
     return used < limit or (keys.OWN_FAILURE, "False") in conditions

@@ -35,8 +35,8 @@ Write = Callable[[str, str], None]
 class Logs:
     """Prints the logs of a job's containers: one after the other, or with `follow` all at once.
 
-    Each run of each container is read once. `write` is called with the rank or pod and each line; by default it prints
-    them.
+    Each run of each container is read once. `write` is called for each line, with the pod's rank or name and the line.
+    By default, both are printed.
     """
 
     def __init__(self, job: Progress, *, follow: bool, tail: int | None = None, write: Write | None = None) -> None:
@@ -124,7 +124,7 @@ class Logs:
             say(f"Warning: {MOST_STREAMS} containers are followed at a time; choose others with `logs --rank`")
 
     def _say_disruptions(self) -> None:
-        """Announce each eviction or lost node once, for all the pods that it ends, and note deleted pods."""
+        """Report each eviction or lost node once, however many pods it affects. Also record which pods were deleted."""
         by_cause: dict[str, list[Obj]] = {}
         for pod in self._job.pods:
             for each in items(pod, "status.conditions") if pod["metadata"]["uid"] not in self._disrupted else ():
@@ -165,7 +165,10 @@ class Logs:
         say(f"[{prefix}] the container could not start: {error}")
 
     async def _read_in_turn(self, pod: Obj, key: tuple[str, str, int], prefix: str, tail: int | None) -> None:
-        """Print one log, and let the next one begin when it has ended or its node is slow to answer."""
+        """Print one log, after the logs that were started before it.
+
+        The next log begins when this one has ended, or earlier if this log's node is slow to answer.
+        """
         log, node = _Printer(partial(self._write, prefix)), text(pod, "spec.nodeName")
         async with self._streams:
             async with self._turn:
@@ -182,7 +185,10 @@ class Logs:
             return await reading
 
     async def _read(self, pod: Obj, key: tuple[str, str, int], log: _Printer, tail: int | None) -> None:
-        """Print one log. Proxies and kubelets close long streams, so it is resumed after the time of its last line."""
+        """Print one log.
+
+        Proxies and kubelets close long streams, so a closed stream is reopened from the time of its last line.
+        """
         path, node = self._job.log_path(pod), text(pod, "spec.nodeName")
         query = {"container": key[1], "timestamps": "true", "follow": str(self._follow).lower()}
         failures, was_read = 0, False
@@ -246,7 +252,7 @@ def _no_answer(pod: Obj) -> str:
 class _Printer:
     """Prints one log across reconnections, without repeating a line.
 
-    It counts the lines for each timestamp, because all steps of a progress bar share one.
+    It counts the lines for each timestamp, because all updates of a progress bar have the same timestamp.
     """
 
     def __init__(self, write: Callable[[str], None]) -> None:
@@ -262,9 +268,9 @@ class _Printer:
         self._resumed_at, self._to_skip = self.last, self._count
 
     def print(self, line: str) -> None:
-        """Print a log line without its leading timestamp, unless it was printed before.
+        """Print a log line without its leading timestamp, unless the line was printed before.
 
-        Keep a line without one as `remark`.
+        A line without a timestamp is stored in `remark` instead.
         """
         if not (found := _STAMPED.match(line)):
             self.remark = line
@@ -280,5 +286,8 @@ class _Printer:
 
 
 def echo(prefix: str, line: str) -> None:
-    """Print a line with its colours. Other control characters are written out, so that none can hide the prefix."""
+    """Print a line with its colours.
+
+    Other control characters are shown as escapes, so that none can hide the prefix.
+    """
     click.echo(prefix + "".join(each if _COLOUR.fullmatch(each) else printable(each) for each in _COLOUR.split(line)))

@@ -1,4 +1,4 @@
-"""Reads the objects of the four systems from a cluster. It sends GET requests only."""
+"""Reads the objects of Volcano, Kueue, KAI and YuniKorn from a cluster. It sends GET requests only."""
 
 import asyncio
 import json

@@ -78,7 +78,10 @@ def _found(sources: Sequence[Source], wanted: Sequence[str], gaps: Sequence[Diff
 
 
 def _write(migration: Migration, folder: Path, force: bool, *, is_swap: bool) -> list[str]:
-    """Write the files that have content; none is written if one exists and may not be replaced."""
+    """Write the migration's output files, except empty ones.
+
+    If any of them exists and may not be replaced, write nothing.
+    """
     indented = "".join(f"    {line}\n" for line in migration.configuration.splitlines())
     gangs = "  scheduler_gangs_from: [] # as under Volcano; without this line, Jobs and JobSets are gangs\n" * is_swap
     custom = indent(yaml.safe_dump(migration.values, sort_keys=False), "  ") if migration.values else ""

@@ -16,7 +16,10 @@ _NAMED = ("Queue", "Cohort", "PriorityClass")  # kinds that are translated, and 
 
 
 def read(paths: Iterable[Path]) -> list[Source]:
-    """Return the objects of all paths; of two with one name the later counts, as with `kubectl apply`."""
+    """Return the objects in all these paths.
+
+    If two objects have the same name, the later one counts, as with `kubectl apply`.
+    """
     found = {}
     for path in paths:
         for file in sorted(each for each in path.rglob("*") if each.suffix in SUFFIXES) if path.is_dir() else [path]:

@@ -8,8 +8,10 @@ from vcsched.model.amounts.gpu_types import UNKNOWN, is_gpu
 
 
 class FlavorTypes:
-    """Finds the GPU type of each ResourceFlavor: the one in its `nodeLabels`, or else the one that all its GPU nodes
-    have.
+    """Finds the GPU type of each ResourceFlavor.
+
+    The type comes from the flavor's `nodeLabels`. Otherwise, if all GPU nodes of the flavor have the same type, that
+    type is used.
     """
 
     def __init__(self, flavors: Sequence[Source], nodes: Sequence[Source]) -> None:
@@ -31,7 +33,7 @@ class FlavorTypes:
         return min(types) if len(types) == 1 and UNKNOWN not in types else ""
 
     def note_untyped(self, resource: str, flavor: str, migration: Migration) -> None:
-        """Record why a flavor has no type, and how it gets one."""
+        """Record in the migration report why a flavor has no GPU type, and how the user can give the flavor one."""
         types = self._types_of(resource, flavor)
         if flavor not in self._selectors:
             cause = "it is not in the input; add it"

@@ -80,7 +80,11 @@ class _Spec(msgspec.Struct, rename="camel"):
 
 
 class _Types(NamedTuple):
-    """The typed names of one GPU resource: the name for each flavor in one tree of queues, and all known names."""
+    """The resource names that stand for the GPU types of one GPU resource.
+
+    - `of_flavor`: the name for each flavor that one tree of queues uses.
+    - `known`: the names of all known types.
+    """
 
     of_flavor: dict[str, str]
     known: list[str]
@@ -193,8 +197,12 @@ def _admitted(sources: Sequence[Source]) -> dict[str, set[str]]:
 
 
 def _allowed_namespaces(source: Source, admitted: set[str], migration: Migration) -> list[str]:
-    """Return the namespaces that the selector of a ClusterQueue names, or none for a queue that stays open to all.
-    Notes where the new queue allows more. `admitted` are the namespaces whose workloads run in it."""
+    """Return the namespaces that a ClusterQueue's `namespaceSelector` names. An empty list leaves the new queue open to
+    all.
+
+    If the new queue allows more namespaces than the old one, record that in `migration`. `admitted` has the namespaces
+    whose workloads run in the ClusterQueue.
+    """
     if source.at("spec", "namespaceSelector") == {}:
         return []
     selector = source.read(LabelSelector, "spec", "namespaceSelector")
@@ -215,9 +223,11 @@ def _allowed_namespaces(source: Source, admitted: set[str], migration: Migration
 
 
 def _exempt_from_pod_limits(exempt: set[tree.Node], ordered: Sequence[tree.Node], migration: Migration) -> None:
-    """Move the pod limits of the cohorts above the `exempt` queues down to the cohorts' other members.
+    """Keep the `exempt` queues free of their cohorts' pod limits, by moving each such limit down to the cohort's other
+    members.
 
-    Kueue does not count the pods of a ClusterQueue without a pod quota, whereas a capability covers all descendants.
+    Kueue does not count the pods of a ClusterQueue that has no pod quota. A capability, in contrast, covers all
+    descendants.
     """
     for node in reversed(ordered):
         if node in exempt and node.parent is not None:
@@ -234,10 +244,10 @@ def _exempt_from_pod_limits(exempt: set[tree.Node], ordered: Sequence[tree.Node]
 def _types(
     specs: Mapping[tree.Node, _Spec], flavors: FlavorTypes, migration: Migration
 ) -> dict[tree.Node, dict[str, _Types]]:
-    """Return, for the top of each tree of queues, the GPU resources whose quotas are translated by GPU type.
+    """Return the GPU resources whose quotas are translated by GPU type, keyed by the top queue of each tree.
 
-    All flavors of the resource in that tree must have a type, since a limit on one type would also bind the jobs of a
-    flavor that has several.
+    A resource qualifies only if each of its flavors in that tree has a single known type. Otherwise a limit on one type
+    would also restrict the jobs of a flavor that spans several types.
     """
     used: dict[str, dict[tree.Node, dict[str, str]]] = {}  # the type by resource, top and flavor
     for node, spec in specs.items():
@@ -262,7 +272,8 @@ def _take_quotas(
 ) -> Amounts:
     """Add the quotas of all flavors to `node`, in total and by GPU type.
 
-    Return the summed borrowing limits of those resources for which every flavor has one.
+    Return the sum of the flavors' borrowing limits, by resource. A resource is included only if every flavor has a
+    borrowing limit for it.
     """
     borrowing: Amounts = {}
     unlimited = set(types) if source.kind == "Cohort" else set()  # its members may have types that it does not limit
@@ -332,10 +343,10 @@ def _note_the_rest(sources: Sequence[Source], migration: Migration) -> None:
 
 
 def _managed_kinds(sources: Sequence[Source]) -> list[str]:
-    """Return the kind of each object that Kueue manages: those with its label, and the owners of its Workloads.
+    """Return the kind of each object that Kueue manages.
 
-    Every integration makes Workloads, so no list of kinds is needed. The pods of a StatefulSet or LeaderWorkerSet own
-    its Workload with it, and are not counted.
+    Such an object has Kueue's label or owns a Kueue Workload. Every integration of Kueue creates Workloads, so no list
+    of kinds is needed. The pods of a StatefulSet or LeaderWorkerSet are co-owners of the Workload, but are not counted.
     """
     managed = {source[:4] for source in sources if source.at("metadata", "labels", QUEUE_LABEL)}
     for workload in of_kind(sources, GROUP, "Workload"):

@@ -38,7 +38,10 @@ class Source(NamedTuple):
         return f"{self.kind} {self.namespace}/{self.name}" if self.namespace else f"{self.kind} {self.name}"
 
     def read[T](self, shape: type[T], *path: str) -> T:
-        """Return the part of the object at `path` as a `shape`. Raises `InputError` naming the field."""
+        """Convert the field at `path` to the type `shape`, and return it.
+
+        Raises `InputError`, which names the field.
+        """
         return convert(self.at(*path) or {}, shape, f"{self}: {'.'.join(path)}")
 
     def at(self, *path: str) -> Any:
@@ -98,7 +101,7 @@ class Migration:
 
 
 def convert[T](value: Any, shape: type[T], where: str) -> T:
-    """Return plain data as a `shape`; nulls count as absent. Raises `InputError`."""
+    """Convert plain data to the type `shape`. Nulls count as absent. Raises `InputError`."""
     try:
         return msgspec.convert(without_nulls(value), shape, strict=False)
     except msgspec.ValidationError as error:
@@ -122,9 +125,10 @@ def of_kind(sources: Iterable[Source], group: str, kind: str) -> list[Source]:
 
 
 def configuration(*, preempt: bool, reclaim: bool) -> str:
-    """Return the shipped scheduler.conf with a tree of queues (`capacity`) and these evicting actions.
+    """Return the shipped scheduler.conf, changed to use a tree of queues (the `capacity` plugin) and the chosen
+    evicting actions.
 
-    `gang` does not protect running gangs, since the other systems evict whole jobs.
+    The `gang` plugin is set not to protect running gangs, since the other systems evict whole jobs.
     """
     actions = ["enqueue", "allocate", *["preempt"] * preempt, *["reclaim"] * reclaim, "backfill"]
     return f"""\

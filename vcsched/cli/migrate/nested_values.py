@@ -1,4 +1,6 @@
-"""Finds the values of Volcano's or YuniKorn's chart inside a parent chart's values, or in what installs a release."""
+"""Finds the values of Volcano's or YuniKorn's Helm chart where they are nested: in a parent chart's values, or in an
+object that installs a release.
+"""
 
 import re
 from collections.abc import Iterator
@@ -37,7 +39,10 @@ def find(document: Any, where: str) -> list[Nested]:
 
 
 def unwrapped(text: str, where: str) -> str:
-    """Return the nested values in a text, or else the text. Raises `InputError` unless the choice is clear."""
+    """Return the chart values that are nested in a YAML text, or the whole text if none are nested.
+
+    Raises `InputError` if it is unclear which values are meant.
+    """
     try:
         documents = [each for each in yaml_text.documents(text) if isinstance(each, dict)]
     except yaml.YAMLError, ValueError:
@@ -79,10 +84,10 @@ def _search(value: Any, path: tuple[Any, ...], where: str, as_text: tuple[str, .
 
 
 def _in_place(text: str, nested: Nested) -> str:
-    """Cut nested chart values out of `text`, padded to keep their lines and columns, so that findings point into the
-    file.
+    """Cut nested chart values out of `text`, and pad them so that they keep their line and column numbers.
 
-    Return "" if they cannot be cut out, as when they use a YAML alias of something outside them.
+    Error messages then point to the right place in the file. Return "" if the values cannot be cut out, for example
+    because they use a YAML alias of something outside them.
     """
     for node in yaml.compose_all(text, yaml.CSafeLoader):
         with suppress(LookupError, TypeError, AttributeError, yaml.YAMLError):

@@ -1,8 +1,12 @@
-"""Turns another system's tree of quotas into Queues that admission accepts (spec 08 §3.3).
+"""Turns another system's tree of quotas into Queues that the admission webhook accepts (spec 08 §3.3).
 
-There, guarantee <= deserved <= capability in each queue, children's amounts sum to at most their parent's, and no
-capability exceeds an ancestor's. The other systems demand less, so amounts are adjusted, and each adjustment that
-changes a stated amount is reported.
+The webhook requires that:
+
+- guarantee <= deserved <= capability in each queue;
+- the amounts of a queue's children sum to at most the queue's own;
+- no capability exceeds the capability of an ancestor.
+
+The other systems are less strict, so amounts are adjusted. Each change of a stated amount is reported.
 """
 
 import re
@@ -23,9 +27,9 @@ _LEAST_LIMIT = {"cpu": Fraction(1, 1000), "memory": Fraction(1)}
 
 @dataclass(slots=True, eq=False)
 class Node:
-    """A Queue that the migration will create, in its tree.
+    """A Queue that the migration will create, as a node in the tree of queues.
 
-    `origin` names its source, and `longer_name` is tried if `name` is not unique.
+    `origin` names the object from which the Queue is translated. `longer_name` is tried if `name` is not unique.
     """
 
     origin: str
@@ -40,7 +44,10 @@ class Node:
 
     @property
     def top(self) -> Node:
-        """Its highest ancestor, or itself. `link` must have excluded cycles."""
+        """The highest ancestor of this tree node, or the node itself.
+
+        `link` must have run first, to rule out cycles.
+        """
         node = self
         while node.parent is not None:
             node = node.parent
@@ -104,9 +111,10 @@ def spell(resource: str, value: Fraction) -> str:
 
 
 def _fit(node: Node, above: Amounts, migration: Migration) -> Amounts:
-    """Lower a node's and its children's amounts to its capability and the limits `above` it.
+    """Lower the amounts of a queue and of its children until they fit the queue's capability and the ancestors' limits
+    (`above`).
 
-    Return the limits that apply to the node.
+    Return the limits that apply to the queue.
     """
     for name, least in _LEAST_LIMIT.items():
         if node.capability.get(name) == 0:

@@ -1,4 +1,7 @@
-"""Volcano: queues and scheduler.conf stay as they are, so the work is to say what of them acts differently."""
+"""Migration from Volcano.
+
+Queues and scheduler.conf stay unchanged, so this module reports which of their settings behave differently in vcsched.
+"""
 
 from collections.abc import Sequence
 
@@ -33,8 +36,10 @@ class _PodSpec(msgspec.Struct):
 
 
 def is_present(sources: Sequence[Source]) -> bool:
-    """Return whether there is a queue, a configuration or chart values of Volcano. Where vcsched's own ConfigMap is the
-    only configuration, the queues are vcsched's too."""
+    """Return whether there is a queue, a configuration or chart values of Volcano.
+
+    If the only configuration found is vcsched's own ConfigMap, the queues count as vcsched's, not Volcano's.
+    """
     configurations = [source for source, _ in _configurations(sources)]
     if configurations and all(
         source.kind == "ConfigMap" and source.name.startswith("vcsched") for source in configurations

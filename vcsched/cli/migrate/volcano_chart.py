@@ -47,7 +47,7 @@ def configuration(source: Source) -> str:
 
 
 def carry_over(source: Source, migration: Migration) -> None:
-    """Keep the values that mean the same, and name all others that are set."""
+    """Carry over the chart values that mean the same in vcsched's chart. Report all other values that are set."""
     dropped = []
     for section, values in source.read(Obj).items():
         if not isinstance(values, dict):

@@ -1,4 +1,7 @@
-"""The load of GPUs in the output of commands. Only the history has it, and only if it reads a Prometheus."""
+"""The load of GPUs in the output of commands.
+
+The figures come from the history process, and exist only if that process is connected to a Prometheus.
+"""
 
 from contextlib import suppress
 from typing import Any
@@ -11,7 +14,10 @@ _FIELDS = ("measuredGpuHours", "gpuUtilization", "idleGpuHours", "idleWarning")
 
 
 def running_loads(daemon: str, token: str, **query: str) -> dict[tuple[str, str, str], dict[str, Any]]:
-    """Return the load of the unfinished jobs that have one, by namespace, kind and name. Errors are ignored."""
+    """Return the GPU load of each unfinished job that has GPU readings, by namespace, kind and name.
+
+    Errors are ignored.
+    """
     with suppress(click.ClickException):
         found = ask(daemon, token, "/history/gpus", query)["jobs"]
         return {(job["namespace"], job["kind"], job["name"]): {name: job[name] for name in _FIELDS} for job in found}
@@ -19,7 +25,10 @@ def running_loads(daemon: str, token: str, **query: str) -> dict[tuple[str, str,
 
 
 def load_titles(rows: list[dict[str, Any]]) -> tuple[str, str]:
-    """Return the column titles for `load_cells`. If no row has GPU readings they are empty, which hides the columns."""
+    """Return the column titles for `load_cells`.
+
+    If no row has GPU readings, the titles are empty, which hides the columns.
+    """
     return ("GPU-UTIL", "IDLE-GPU-H") if any("gpuUtilization" in row for row in rows) else ("", "")
 
 

@@ -55,9 +55,8 @@ def recorded_jobs(daemon: str, token: str, query: dict[str, str], limit: int) ->
 def _update(records: list[dict[str, Any]], live: list[dict[str, Any]]) -> list[dict[str, Any]]:
     """Copy the scheduler's queue, state and reason into the records of unfinished jobs.
 
-    Return new records for the `live` jobs that have none.
-
-    Names are reused, so a live job matches an ended record only if it existed before that record's end.
+    Return new records for the `live` jobs that have no record. Names are reused, so a live job matches an ended record
+    only if the job was created before that record's end.
     """
     latest = {(each["namespace"], each["kind"], each["name"]): each for each in reversed(records)}
     unrecorded = []

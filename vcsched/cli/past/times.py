@@ -1,4 +1,4 @@
-"""Periods as users give them, and times as they read them. Both are in the local time zone."""
+"""Parses the periods that users give, and formats times for display. Both use the local time zone."""
 
 import time
 from datetime import datetime

@@ -90,8 +90,8 @@ def fractions(fields: Obj) -> Iterator[str]:
 def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterator[str]:
     """Yield a warning for each guarantee or deserved amount of the queue `made` that exceeds its own capability.
 
-    Nothing is checked unless `changed` has one of these fields. The admission webhook is not enough: it is optional,
-    and does not compare a GPU type with its resource.
+    Nothing is checked unless `changed` includes the guarantee, deserved or capability. The admission webhook is not
+    enough: the webhook is optional, and does not compare an amount for one GPU type with the limit for all GPUs.
     """
     if not changed.keys() & {"capability", "deserved", "guarantee"}:
         return
@@ -108,7 +108,12 @@ def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterat
 def _comparable(
     shares: quota.Amounts, limits: quota.Amounts, daemon: str, token: str
 ) -> Iterator[tuple[list[str], list[str]]]:
-    """Yield pairs (names in `shares`, names in `limits`) whose sums to compare, e.g. GPU types and their resource."""
+    """Yield the comparisons to make between a queue's `shares` and its `limits`.
+
+    Each comparison is a pair of lists: resource names in `shares`, and resource names in `limits`. The sum over the
+    first list must not exceed the sum over the second. For example, the shares of all GPU types are compared with the
+    limit of `nvidia.com/gpu`.
+    """
     for name, limit in limits.items():
         if limit or name not in (resources.CPU, resources.MEMORY):  # 0 of these is no limit
             if name in shares:
@@ -141,17 +146,21 @@ def _offered_types(resource: str, daemon: str, token: str) -> list[str]:
 
 
 def _types(resource: str, offered: list[str], groups: list[Obj]) -> set[str]:
-    """Return a resource's GPU types from `offered`, or else from the node `groups`: a lone type may not be listed."""
+    """Return the GPU types of a resource that the cluster has.
+
+    They come from the resource names in `offered`. A cluster with a single type may list none there, so the node
+    `groups` are the fallback.
+    """
     types = {each for other, named in map(split_name, offered) if other == resource for each in named}
     return types or {each for group in groups for each in group["gpuType"].split(",") if each}
 
 
 def tree_flaws(cluster: Cluster, made: Obj, changed: Obj) -> list[str]:
-    """Return how the queue `made` conflicts with its relatives, if its amounts or parent are among the `changed`
-    fields.
+    """Return the conflicts between the queue `made` and its relatives in the tree of queues.
 
-    The webhook refuses such conflicts too, but it is optional. The depth is not checked, as only the controllers know
-    its limit.
+    Nothing is checked unless the queue's amounts or parent are among the `changed` fields. The webhook refuses such
+    conflicts too, but the webhook is optional. The depth of the tree is not checked, because only the controllers know
+    the maximum depth.
     """
     queues: dict[str, Obj] = {}
     if changed.keys() & {"parent", "capability", "deserved", "guarantee"}:
@@ -173,7 +182,10 @@ def missing_namespaces(cluster: Cluster, spec: Obj) -> Iterator[str]:
 
 
 def _not_offered(name: str, offered: list[str], nodes: Obj) -> str:
-    """Return an error if no node or pool offers a resource or its type, or "". `nodes` is the answer of `/nodes`."""
+    """Return an error if no node or node pool offers the resource or GPU type `name`, or else "".
+
+    `nodes` is the scheduler's answer to `/nodes`.
+    """
     resource, wanted = split_name(name)
     # The scheduler may count a device class only once a pod claims it.
     if DEVICE_CLASS_PREFIX not in resource and resource not in offered:

@@ -172,9 +172,11 @@ def _spec(given: Obj, force: bool, daemon: str, token: str, allowed_namespaces: 
 
 
 def _covering_guarantee(spec: Obj, deserved: Obj) -> Obj:
-    """Return a queue's spec with `deserved` raised to its guarantee, as the webhooks of vcsched and Volcano require.
+    """Return a queue's spec with `deserved` raised to the queue's guarantee, as the webhooks of vcsched and Volcano
+    require.
 
-    The plugins `proportion` and `capacity` give a queue that much anyway. Deserved amounts that `spec` states are kept.
+    The plugins `proportion` and `capacity` give a queue its guarantee anyway. Deserved amounts that `spec` already
+    states are kept.
     """
     raised = {
         name: amount

@@ -36,7 +36,11 @@ def _gpus(ctx: click.Context, _: click.Parameter, text: str | None) -> str | Non
 
 
 def _gpu_changes(text: str) -> tuple[dict[str, int] | None, list[str]]:
-    """Return the numbers that a list sets, or None if it is unreadable, and the names that RESOURCE- removes."""
+    """Parse a list of GPU amounts, and return two values.
+
+    The first has the amounts to set, or is None if they cannot be parsed. The second has the resource names to remove,
+    which the list writes as `RESOURCE-`.
+    """
     entries = [each.strip() for each in text.split(",")]
     removals = [each for each in entries if each.endswith("-") and user_caps.is_gpu_name(each[:-1])]
     rest = [each for each in entries if each not in removals]
@@ -95,7 +99,10 @@ def named_gpus(given: Mapping[str, str]) -> Obj:
 
 
 def with_settings(metadata: Obj, given: Mapping[str, str], existing: Obj | None = None) -> Obj:
-    """Return a new Queue's metadata with the settings or, for an `existing` one, a merge patch that sets them."""
+    """Return the metadata of a new Queue, with the `given` settings as annotations.
+
+    For an `existing` Queue, return a merge patch that sets those annotations.
+    """
     changed: dict[str, str | None] = {key: None if text == NONE else text for key, text in given.items()}
     if text := changed.get(keys.MAX_GPUS_PER_USER):
         counts, removed = _gpu_changes(text)
@@ -107,7 +114,7 @@ def with_settings(metadata: Obj, given: Mapping[str, str], existing: Obj | None 
 
 
 def contradictions(cluster: Cluster, made: Obj, given: Mapping[str, str]) -> Iterator[str]:
-    """Yield a warning for each setting that another one overrules, in the queue itself or in an ancestor."""
+    """Yield a warning for each setting that is overruled by another setting of the same queue or of an ancestor."""
     path = _with_parents(cluster, made) if given else {}
     stated = list(path.values())
     times = queue_times(stated)

@@ -1,8 +1,8 @@
 """Simulates one replay: jobs arrive, are placed by real sessions, run for their time and leave.
 
-The simulated clock jumps from one event to the next, by `period_s` at least, and a session follows. No session runs if
-nothing has arrived or left and the last session changed nothing, nor while no job waits. Jobs are diagnosed only at the
-end.
+The simulated clock jumps from one event to the next, by at least `period_s`, and a session follows each jump. The
+session is skipped while no job waits. It is also skipped if no job has arrived or left and the last session changed
+nothing. The reasons why jobs wait are computed only at the end.
 
 Some timers, such as those of reservations, do not call `Session.wake_in`. So while jobs wait, sessions also run between
 distant events, in steps that grow with the time since the last event.
@@ -74,8 +74,10 @@ class _Job:
 class Course:
     """One replay of a workload under one configuration.
 
-    `started_s`, `ended_s` and `cut_s` are indexed by the job's number. `cut_s` is the run time that a job lost to its
-    queue's time limit.
+    These maps are indexed by a job's number:
+
+    - `started_s`, `ended_s`: when the job started and ended.
+    - `cut_s`: the run time that the job lost to its queue's time limit.
     """
 
     def __init__(
@@ -159,14 +161,19 @@ class Course:
             self.now_s = step_to_s if is_step else max(self.now_s + self.period_s, min(events))
 
     def delays_s(self) -> dict[int, float]:
-        """Return the delay of each job that has ended: its completion minus its submission and its run time."""
+        """Return the delay of each job that has ended.
+
+        The delay is the time from submission to completion, minus the job's run time.
+        """
         jobs = self.workload.arrivals
         runs_s = {n: jobs[n].runs_s - self.cut_s.get(n, 0.0) for n in self.ended_s}
         return {n: max(0.0, end_s - jobs[n].at_s - runs_s[n]) for n, end_s in self.ended_s.items()}
 
     def never_started(self) -> Iterator[tuple[int, Diagnosis]]:
-        """Yield the number of each job that has arrived and not started, and why it waits at the end of the run.
-        The run cannot go on afterwards."""
+        """Yield the number of each job that has arrived but not started, with the reason why the job still waits.
+
+        The replay cannot continue afterwards.
+        """
         left = [job for number, job in self._of.items() if number not in self.started_s]
         if left:
             self._reporting_session()
@@ -188,8 +195,8 @@ class Course:
     def _is_worth_it(self) -> bool:
         """Return whether a session is needed: a job waits or has just ended, or the configuration can evict.
 
-        After a job's end, a session learns its run time and frees its reservation. Evictions also depend on what queues
-        asked for in the sessions of the last minutes.
+        After a job has ended, a session learns the job's run time and frees the job's reservation. Evictions depend on
+        the queues' demand in the sessions of the last minutes, so those sessions must run.
         """
         return self._is_owed or self._waits() or self.scheduler.configuration.may_evict
 

@@ -38,7 +38,9 @@ class Fragmentation:
         return {"on empty nodes": whole, "on partly used nodes": pieces}
 
     def part_in_pieces(self, offered: Mapping[str, Moves], until_s: float) -> float:
-        """Return the fraction of the free resources that was on partly used nodes, integrated from 0 to `until_s`."""
+        """Return the fraction of the free resources that was on partly used nodes, summed over the time from 0 to
+        `until_s`.
+        """
         free = pieces = 0.0
         for node, moves in offered.items():
             held, changes = np.array(self._moves.get(node, ())).reshape(-1, 2), np.array(moves)
@@ -51,7 +53,10 @@ class Fragmentation:
 
 
 def steps(until_s: float, *moments: FloatArray) -> tuple[FloatArray, FloatArray]:
-    """Cut the time from 0 to `until_s` at these moments; return the start and the length of each part."""
+    """Split the time from 0 to `until_s` into intervals, at each of `moments`.
+
+    Return the starts and the lengths of the intervals.
+    """
     edges = np.unique(np.clip(np.concatenate([np.array([0.0, until_s]), *moments]), 0.0, until_s))
     return edges[:-1], np.diff(edges)
 

@@ -26,7 +26,11 @@ HOUR_S = 3600.0
 
 
 def main_resource(workload: Workload) -> str:
-    """Return the resource that the report is about: the nodes' device that most jobs request, or cpu without any."""
+    """Return the resource that the report is about.
+
+    That is the device that most jobs request, among the devices that nodes offer. If nodes offer no device, the
+    resource is cpu.
+    """
     offered = {name for obj in workload.cluster for name in getattr(getattr(obj, "status", None), "allocatable", {})}
     devices: list[str] = sorted(name for name in offered if "/" in name)
     if len(devices) < 2:
@@ -80,7 +84,9 @@ class History:
         return sum(len(self._evicted_s.get(number, ())) for number in jobs)
 
     def work_lost(self, jobs: Sequence[int]) -> float:
-        """Return the work that the evicted pods of these jobs had done, as a part of the work that the jobs need."""
+        """Return the work that these jobs lost through evictions, as a fraction of the total work that the jobs
+        need.
+        """
         needed = sum(self._size[number] * self._workload.arrivals[number].runs_s for number in jobs)
         return sum(self._lost.get(number, 0.0) for number in jobs) / needed if needed else 0.0
 
@@ -146,8 +152,10 @@ class History:
         }
 
     def _why_never_started(self, course: Course) -> list[dict[str, Any]]:
-        """Group the jobs that never started by queue and code, the largest group first. `example` is the most frequent
-        sentence of a group."""
+        """Group the jobs that never started by queue and by the code of their reason, largest group first.
+
+        A group's `example` is its most frequent reason, as a sentence.
+        """
         groups: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
         for number, why in course.never_started():
             groups[self._queue[number], why.code or "unknown"][why.sentence or "the scheduler gave no reason"] += 1
@@ -228,7 +236,10 @@ class History:
         }
 
     def _delay_by_queue(self, course: Course) -> dict[str, dict[str, float | None]]:
-        """Return delay, interruptions and work lost of each queue with jobs. Its delay is None if no job ended."""
+        """Return the delay, the interruptions and the lost work of each queue that has jobs.
+
+        A queue's delay is None if none of its jobs has ended.
+        """
         jobs: dict[str, list[int]] = defaultdict(list)
         for number, name in enumerate(self._queue):
             jobs[name].append(number)

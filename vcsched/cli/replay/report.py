@@ -94,7 +94,7 @@ def _run(name: str, figures: Mapping[str, Any]) -> str:
 
 
 def _types(by_type: Mapping[str, Any]) -> str:
-    """Return a table with a row for each GPU type, and below it one for each queue that used it."""
+    """Return a table with a row for each GPU type. Below each type's row is a row for each queue that used the type."""
     rows = []
     for name, each in by_type.items():
         rows.append((name, f"{each['untilLastArrival']:.1%}", "", f"{sum(each['hoursByQueue'].values()):,.1f}"))
@@ -105,7 +105,7 @@ def _types(by_type: Mapping[str, Any]) -> str:
 def never_started_lines(figures: Mapping[str, Any]) -> Iterator[str]:
     """Yield lines on how many jobs a time limit ended early, and why the largest groups of jobs never started.
 
-    Figures from earlier releases lack both, and yield nothing.
+    Figures from earlier releases contain neither, so nothing is yielded for them.
     """
     if cut := figures.get("endedByTimeLimit"):
         yield f"the time limits of queues ended {counted(cut, 'job')} early"

@@ -35,8 +35,9 @@ MOST_PODS_IN_ALL = 5_000_000
 class Arrival(NamedTuple):
     """One job of a replay.
 
-    It is submitted `at_s` seconds after the start, and runs for `runs_s` seconds once all its pods are running.
-    `placed` has the UID and the node of each pod that was already running when the history began.
+    - `at_s`: when the job is submitted, in seconds after the start.
+    - `runs_s`: how long the job runs once all its pods are running.
+    - `placed`: the UID and the node of each pod that was already running when the history began.
     """
 
     at_s: float
@@ -56,7 +57,9 @@ class Change(NamedTuple):
 class Workload(NamedTuple):
     """The input of a replay: the initial cluster, the jobs that arrive, and other changes to the cluster.
 
-    `arrivals` and `changes` are sorted by time. `start` is a Unix time. `notes` tell the user how the source was read.
+    - `arrivals`, `changes`: sorted by time.
+    - `start`: the unix time at which the replay begins.
+    - `notes`: sentences that tell the user how the source was interpreted.
     """
 
     name: str
@@ -164,7 +167,7 @@ def _affinity(gpu_types: tuple[str, ...]) -> Affinity | None:
 
 
 def node_types(workload: Workload, resource: str) -> dict[str, str]:
-    """Return the latest GPU type of each node that ever offers a resource, by its name."""
+    """Return the latest GPU type of each node that offers `resource` at any time, by node name."""
     came = [change.news.obj for change in workload.changes if isinstance(change.news, Upsert)]
     return {
         obj.metadata.name: obj.metadata.labels.get(GPU_PRODUCT) or UNKNOWN

@@ -1,4 +1,4 @@
-"""`vcsched submit`. `shell` shares its options, its manifest and its checks."""
+"""`vcsched submit`. The command `vcsched shell` uses the same options, manifest and checks."""
 
 from vcsched.cli.submit.command import submit
 

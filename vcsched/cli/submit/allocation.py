@@ -42,14 +42,18 @@ class Counts(NamedTuple):
         return _parts(self.all_tasks(pods), pods)
 
     def gpus_of_pod(self, pods: int) -> int:
-        """Return the GPUs of each pod: the most that any directive asks for, so that none gets too few."""
+        """Return the number of GPUs for each pod.
+
+        If directives imply different numbers, use the largest, so that every directive is satisfied.
+        """
         tasks = self.tasks_of_pod(pods)
         for_tasks = tasks * self.gpus_per_task, _parts(tasks, self.tasks_per_gpu)
         return max(self.gpus_per_node, _parts(self.gpus, pods), *for_tasks)
 
     def pods_with_at_most(self, gpus: int) -> int:
-        """Return the fewest pods that divide the job's GPUs evenly with at most `gpus` in each, or 0 if that is
-        impossible.
+        """Return the smallest number of pods among which the job's GPUs divide evenly, with at most `gpus` per pod.
+
+        Return 0 if there is no such number.
         """
         total = self.gpus_of_pod(1)
         sizes = (size for size in range(gpus, 0, -1) if total % size == 0 and self.gpus_of_pod(total // size) == size)

@@ -32,8 +32,9 @@ _BRANCH = re.compile(r"(?:^|[;&|({]|\b(?:then|do|else)\s)\s*(if|case|fi|esac)\b"
 class Call(NamedTuple):
     """One call of a program in a shell script.
 
-    `is_code` is false inside quotes and here-documents, where the call may be mere text. `in_branch` means that the
-    call is inside an `if` or `case`, and so may never run. `start` is the offset of the arguments in the script's text.
+    - `is_code`: false inside quotes and here-documents, where the call may be mere text.
+    - `in_branch`: the call is inside an `if` or `case`, and so may never run.
+    - `start`: the offset of the call's arguments in the script's text.
     """
 
     line: int
@@ -79,8 +80,8 @@ def names(script: Script, program: str) -> bool:
 def launches(script: Script, pods: int) -> list[loops.Launch]:
     """Return the calls of `srun` that start one launcher on each node.
 
-    If the script tests the pod's rank anywhere, calls inside branches are left out, because the test may keep some pods
-    from running their own step.
+    If the script tests the pod's rank anywhere, calls inside an `if` or `case` are left out. The test may keep some
+    pods from reaching the `srun` call for their own node.
     """
     if pods == 1 or not script.is_shell:
         return []
@@ -93,8 +94,8 @@ def launches(script: Script, pods: int) -> list[loops.Launch]:
 def unsupported(script: Script, pods: int, tasks: int) -> Iterator[tuple[str, bool]]:
     """Yield a message with file and line for each call of `srun` or `scontrol` that would fail the job.
 
-    Each message comes with a flag that is true if the call may never run: it is inside a branch, or is the `scontrol
-    requeue` of a trap.
+    Each message comes with a flag that is true if the call may never run. That applies to a call inside an `if` or
+    `case`, and to `scontrol requeue` in a `trap`.
     """
     lines, may_overlap = script.code.split("\n"), "--overlap" in script.code
     launched = {each.start for each in launches(script, pods)}
@@ -116,7 +117,10 @@ def unsupported(script: Script, pods: int, tasks: int) -> Iterator[tuple[str, bo
 
 
 def warnings(script: Script, pods: int, tasks: int) -> Iterator[str]:
-    """Yield a warning for each program that a pod lacks or that works differently there, at its first call."""
+    """Yield a warning for each program that the script calls and that is missing or behaves differently in a pod.
+
+    The warning points to the program's first call.
+    """
     first_lines = dict[str, int]()
     for call in calls_in(script):
         first_lines.setdefault(_warning(call, pods, tasks), call.line)

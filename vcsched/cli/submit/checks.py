@@ -1,4 +1,7 @@
-"""Checks a job before submission: refuses it if it can never run, and otherwise says when it is expected to start."""
+"""Checks a job before submission.
+
+A job that can never run is refused. For any other job, the expected start is reported.
+"""
 
 import json
 import re
@@ -40,8 +43,8 @@ def try_out(job: Obj, wanted: Obj, command: str = "") -> Obj:
 def with_remedy(never: str, wanted: Obj) -> str:
     """Return the scheduler's refusal `never`.
 
-    If a Slurm script asks for more GPUs than one node has, append the value of --pods that would divide them among
-    nodes.
+    If a Slurm script asks for more GPUs than one node has, append advice: the value of --pods that would spread the
+    GPUs over several nodes.
     """
     found = re.search(rf"{re.escape(wanted['gpu_resource'])} \d+; the largest node[^;]*? has (\d+)", never)
     if found and (totals := wanted.get("totals")) and (pods := totals.pods_with_at_most(int(found[1]))) > 1:

@@ -147,7 +147,7 @@ def submit(follow: bool, dry_run: bool, output: str, **wanted: Any) -> None:
 def prepare(wanted: Obj) -> list[Obj]:
     """Fill in and check the options `wanted`, and return the job's Kubernetes objects.
 
-    The script must already be read. Raises `ClickException`.
+    `take_script` must have run first. Raises `ClickException`.
     """
     wanted["log_file"] = ""
     if wanted["script"]:

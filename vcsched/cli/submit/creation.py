@@ -46,11 +46,15 @@ def _check(cluster: Cluster, job: Obj, wanted: Obj) -> Obj:
 
 
 def post(cluster: Cluster, objects: list[Obj], *, force: bool, checks_queue: bool = False) -> tuple[Found, str]:
-    """Create the Job and then the Service that it owns. Return the Job, and why its pods are refused for now, or "".
+    """Create the Job, and then the Service that the Job owns.
 
-    If the Service is refused, so that the pods could not reach each other, or if the pods will never be created, this
-    deletes the Job and raises `click.ClickException`. An interrupt also deletes the Job, because its Service may be
-    missing and the user has not been told its name.
+    Return the Job, and the reason why its pods are temporarily refused, or "".
+
+    The Job is deleted again in three cases. The first two raise `click.ClickException`.
+
+    - The Service is refused, so the pods could not reach each other.
+    - The pods will never be created.
+    - The user interrupts the command. The Service may then be missing, and the user has not been told the Job's name.
     """
     job, *services = objects
     name, namespace = job["metadata"]["name"], job["metadata"]["namespace"]

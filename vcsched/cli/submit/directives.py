@@ -113,8 +113,11 @@ def _long_name(option: str) -> str:
 
 
 def missing(script: Script, variables: Collection[str], pods: int = 1, tasks: int = 1) -> Iterator[str]:
-    """Yield a warning for each program and variable of a Slurm cluster that a script uses, and that a pod lacks or
-    that works differently there. `tasks` counts Slurm's tasks in all pods."""
+    """Yield a warning for each Slurm program or variable that a script uses and that is missing or behaves differently
+    in a pod.
+
+    `tasks` is the number of Slurm tasks in all pods together.
+    """
     yield from calls.warnings(script, pods, tasks)
     if unset := sorted(used(script).difference(variables, re.findall(r"(\w+)=", script.code))):
         yield f"{script.path} uses variables that are not set: {', '.join(unset)}; replace them, or give -e KEY=VALUE"

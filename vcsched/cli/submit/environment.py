@@ -25,8 +25,10 @@ _SHELL_ASSIGNMENT = re.compile(r"(?<![\w$/{-])([A-Za-z_]\w*)=|\b(?:for|read(?:\s
 
 
 def _left_behind(script: Script, sent: Collection[str]) -> list[str]:
-    """Return the variables that a script reads before assigning them, and that are set in the caller's environment but
-    not `sent` to the pod.
+    """Return the environment variables that the script would miss in the pod.
+
+    Such a variable is set in the caller's environment, is not among those `sent` to the pod, and is used by the script
+    before the script assigns it.
     """
     use, assignment = (_PYTHON_USE, _PYTHON_ASSIGNMENT) if script.is_python else (_SHELL_USE, _SHELL_ASSIGNMENT)
     known, read = set(sent), set[str]()

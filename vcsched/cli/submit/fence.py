@@ -1,8 +1,9 @@
 """Decides whether a job's pod on an unreachable node may be force-deleted, and where the job's fence keeps its record.
 
-A pod on an unreachable node may still be running and writing to a volume, a bucket or a database. The launcher's fence
-(`sh/fence.sh`) stops the old pod before its replacement starts the user's program. Without a fence, the pod is replaced
-only with `--force-delete`.
+A pod on an unreachable node may still be running and writing to a volume, a bucket or a database. The *fence*
+(`sh/fence.sh`) is the launcher's protection against two such writers. Through a record on a shared volume, the fence
+stops the old pod before the replacement starts the user's program. Without a fence, the pod is replaced only with
+`--force-delete`.
 """
 
 import re
@@ -22,9 +23,12 @@ _HOW = "if the image has sh, add --log-dir to get a fence that stops the old cop
 def decide(wanted: Obj) -> str:
     """Decide what happens to the job's pods on an unreachable node, and store the decision in `wanted`.
 
-    `wanted["fence"]` maps each writable volume to the folders that may hold the fence's record.
-    `wanted["no_force_delete"]` is set if the job has neither a fence nor `force_delete`. Returns a sentence that tells
-    the user the decision, or "" if the job has no writable volume or has --no-force-delete. Raises `click.UsageError`.
+    - `wanted["fence"]`: for each writable volume, the folders that may hold the fence's record. The fence uses that
+      record to stop an old pod.
+    - `wanted["no_force_delete"]`: set if the job has neither a fence nor `force_delete`.
+
+    Return a sentence that tells the user the decision. Return "" if the job has no writable volume or has
+    --no-force-delete. Raises `click.UsageError`.
     """
     wanted["fence"] = {}
     if wanted["force_delete"] and wanted["no_force_delete"]:
@@ -48,11 +52,14 @@ def decide(wanted: Obj) -> str:
 
 
 def _folders(volume: PurePosixPath, wanted: Obj) -> list[str]:
-    """Return the folders of a volume that may hold the fence's record, shallowest first.
+    """Return the folders of a volume in which the pods may keep the fence's record, shallowest first.
 
-    They are the volume's top folder, which may be writable only by root, and the folders on the way to each path that
-    the job mentions. The pods use the first one that they can write to. All pods agree on that folder, because the job
-    cannot create a new folder above it.
+    The fence uses that record to stop an old pod on an unreachable node. The candidates are the volume's top folder and
+    every folder on a path that the job mentions. For `/data/runs/a`, they are `/data`, `/data/runs` and `/data/runs/a`.
+    Deeper folders are needed because the top folder may be writable only by root.
+
+    Each pod uses the first candidate that is writable. All pods choose the same folder, because the job cannot create a
+    new folder above that one.
     """
     script = wanted["script"].text if wanted["script"] else ""
     texts = (wanted["log_file"], wanted["workdir"], *wanted["command"], *wanted["env"].values(), script)

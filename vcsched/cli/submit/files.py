@@ -1,9 +1,9 @@
 """Packs the local files that are sent with a job.
 
 The files are embedded in the job's pod template, so they are deleted with the job and need no extra permission.
-ConfigMaps are avoided because the permission to create them can reach beyond the namespace, if some tool in the cluster
-loads labelled ConfigMaps from all namespaces. The cost is a copy in each pod, so the size limit applies to all pods
-together.
+ConfigMaps are avoided because the permission to create them can be risky. Some tools load labelled ConfigMaps from all
+namespaces, so the permission can reach beyond the user's namespace. The cost is a copy in each pod, so the size limit
+applies to all pods together.
 """
 
 import io
@@ -50,7 +50,10 @@ def place_of(name: str) -> Path:
 
 
 def source_of(path: str, names: Sequence[str]) -> Path | None:
-    """Return the local file or folder that --file puts at a normalized path of the container, if there is one."""
+    """Return the local file or folder that --file sends to `path`, if there is one.
+
+    `path` is a normalized path in the container.
+    """
     for name in names:
         if Path(path).is_relative_to(top := FOLDER / place_of(name)):
             rest = Path(path).relative_to(top)

@@ -1,8 +1,8 @@
 """Builds the launcher: a POSIX shell program that prepares a container and then starts the user's command.
 
-The launcher is joined from those files in `sh/` that the job needs, each preceded by the variables that it reads. If
-the command is told to stop and exits with 0, the launcher's supervisor reports 143 instead. A job gets no launcher if
-its image may lack a shell.
+The launcher is assembled from the files in `sh/` that the job needs. Each file's code is preceded by assignments of its
+input variables. If the command is told to stop and exits with 0, the launcher's supervisor reports 143 instead. A job
+gets no launcher if its image may lack a shell.
 """
 
 import base64
@@ -89,7 +89,7 @@ def part(name: str, **inputs: str) -> str:
 def command(wanted: Obj) -> list[str]:
     """Return the container's command: the launcher, if the job gets one, followed by the user's command.
 
-    The text of a script is passed as one argument, which the `retry` controller searches for torchrun.
+    The text of a script is passed as one argument. The `retry` controller searches that argument for `torchrun`.
     """
     script = wanted["script"]
     if _needs_shell(wanted):
@@ -144,14 +144,18 @@ def own_fields(wanted: Obj) -> dict[str, str]:
 
 
 def is_fenced(job: Obj) -> bool:
-    """Return whether a Job has a fence, through which a later job with the same name can stop this Job's pods."""
+    """Return whether a Job's launcher includes the fence (`sh/fence.sh`).
+
+    The fence lets a later job with the same name stop this Job's pods.
+    """
     containers = items(job, "spec.template.spec.containers")
     return any(each["name"] == "VCSCHED_JOB" for container in containers for each in items(container, "env"))
 
 
 def variables(wanted: Obj) -> dict[str, str]:
-    """Return the environment variables that carry the packed files, and those that tell `vcsched logs` about the job's
-    task numbers and log file.
+    """Return the environment variables that carry data for vcsched itself.
+
+    Some variables hold the packed files. Others tell `vcsched logs` the job's task numbers and log file.
     """
     found = _packed_files(wanted)
     if wanted["array"] and wanted["array"].is_renumbered:
@@ -199,8 +203,9 @@ def _preparation(wanted: Obj) -> Iterator[str]:
 
 
 def _start(wanted: Obj) -> Iterator[str]:
-    """Yield the shell code that runs the command under the supervisor, with the job's fence, signal timer and
-    log file.
+    """Yield the shell code that runs the user's command under the launcher's supervisor.
+
+    The code also sets up the timer for --signal, the log file, and the fence that stops an old copy of the pod.
     """
     log_file, fence, signal = wanted["log_file"], wanted["fence"], wanted.get("signal")
     yield from (part("processes"), part("terminate"))
@@ -262,7 +267,7 @@ def _has_prelude(script: Script) -> bool:
 
 
 def _with_prelude(script: Script) -> str:
-    """Return the text of a Slurm script, changed to source `sh/prelude.sh` first if it needs that.
+    """Return the text of a Slurm script, changed to source `sh/prelude.sh` first if the script needs the prelude.
 
     Line numbers stay the same.
     """

@@ -1,8 +1,8 @@
 """Finds the loops of a Slurm script that start one launcher on each node: `srun -w "$node" … &`, then `wait`.
 
-Each pod runs the step for its own node and skips the others. This is correct only for steps that run in parallel, and
-at run time `srun` cannot tell whether its shell waits for it. So `submit` marks these calls in the script, and the
-`srun` stand-in refuses unmarked ones.
+Each pod runs the `srun` call for its own node and skips the other calls. This is correct only if the calls run in
+parallel. At run time, `srun` cannot tell whether it was started in the background. So `submit` marks these calls in the
+script, and the `srun` stand-in refuses unmarked calls.
 """
 
 import re
@@ -28,7 +28,10 @@ class Launch(NamedTuple):
 
 
 def launches(script: Script, starts: Iterable[int]) -> list[Launch]:
-    """Return those calls of `srun` that start in the background, in a loop or a row, before one `wait` for all."""
+    """Return the `srun` calls that run in parallel with others. `starts` has the offsets of the candidates.
+
+    Such calls start in the background, either in a loop or one after another, and a single `wait` follows them all.
+    """
     code, by_wait = script.aligned_code, defaultdict[int, list[Launch]](list)
     for start in starts:
         if (end := _background_end(script.text, start)) and (wait := _WAIT.search(code, end - 1)) and not wait[2]:
@@ -42,10 +45,10 @@ def launches(script: Script, starts: Iterable[int]) -> list[Launch]:
 
 
 def with_marks(script: Script, found: list[Launch]) -> Script:
-    """Return the script with each launch marked with the line number of its `wait`.
+    """Return the script with a mark on each `srun` call in `found`. The mark is the line number of the call's `wait`.
 
-    A command is also inserted after each `&`, with which the shell records that it got there, because the shell may
-    exit before `srun` has started. `sh/stand_ins_end.sh` reads that record.
+    A command is also inserted after each `&`. That command records that the shell has passed the call, because the
+    shell may exit before `srun` has started. `sh/stand_ins_end.sh` checks the record.
     """
     text, marks = script.text, list[tuple[int, str]]()
     for start, end, wait in found:
@@ -57,7 +60,10 @@ def with_marks(script: Script, found: list[Launch]) -> Script:
 
 
 def _background_end(text: str, start: int) -> int:
-    """Return the position after the `&` that ends a command or its pipeline, or 0 if something else ends it."""
+    """Return the position after the `&` that puts a command or its pipeline in the background.
+
+    Return 0 if the command does not end with `&`.
+    """
     depth = 0
     for token in _TOKEN.finditer(text, start):
         depth += (token[0] == "(") - (token[0] == ")")

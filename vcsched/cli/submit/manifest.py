@@ -24,7 +24,10 @@ def objects(wanted: Obj) -> list[Obj]:
 
 
 def interactive_job(wanted: Obj) -> Obj:
-    """Return the Job of `shell`. It does not restart after an eviction, and is removed even if its client is gone."""
+    """Return the Job for `vcsched shell`.
+
+    The Job does not restart after an eviction, and is removed even if the user's client has gone away.
+    """
     job = _job(wanted)
     del job["spec"]["podFailurePolicy"], job["spec"]["backoffLimitPerIndex"], job["spec"]["maxFailedIndexes"]
     del job["spec"]["template"]["metadata"]["annotations"][keys.JUDGE_FAILURES]
@@ -39,8 +42,8 @@ def run_as(pod: Obj, user: int, group: int) -> None:
 
     Most images would run as root.
 
-    The user gets a home and a name unless the container states them. Without these, programs write their caches to
-    `/`, and Python's `getpass.getuser` fails.
+    The container also gets a home directory and a user name, unless it already sets them. Without those, programs write
+    their caches to `/`, and Python's `getpass.getuser` fails.
     """
     container = pod["containers"][0]
     stated = {each["name"] for each in container["env"]}

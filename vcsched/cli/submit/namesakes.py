@@ -1,7 +1,7 @@
-"""Keeps a new job from running at the same time as the pods of a deleted job with the same name, which write to the
-same paths.
+"""Keeps a new job from running at the same time as the pods of a deleted job with the same name.
 
-This covers the pods that the API server still has. One that was force-deleted is stopped by its fence.
+Both jobs would write to the same paths. This module handles the old pods that the API server still has. A force-deleted
+pod is stopped by the launcher's fence instead (see `fence`).
 """
 
 import click

@@ -68,7 +68,10 @@ def seconds(_: click.Context, __: click.Parameter, text: str) -> int:
 
 
 def array(_: click.Context, __: click.Parameter, text: str | None) -> Array | None:
-    """Read a count of tasks or a list of their numbers, and after % how many may run at once."""
+    """Parse the value of --array: a number of tasks, or a list of task numbers.
+
+    An optional `%N` limits how many tasks run at once.
+    """
     if text is None:
         return None
     if found := re.fullmatch(r"(?:([0-9]{1,6})|([^%]*[-,][^%]*))(?:%([1-9][0-9]{0,5}))?", text):

@@ -1,7 +1,7 @@
-"""Warns about paths in a job's command or script that name a local file which will not be at that path in the
-container.
+"""Warns about local files that a job's command or script refers to, but that the container will not have at that path.
 
-Shell code is split into words without being run, so variables and anything after a change of directory are not checked.
+Shell code is split into words without being run. So variables are not checked, and neither is anything after a change
+of directory.
 """
 
 import os
@@ -40,9 +40,10 @@ def path_warnings(wanted: Obj) -> Iterator[str]:
 
 
 def _warning(word: str, workdir: str, sent: Sequence[str]) -> Iterator[str]:
-    """Yield a warning if the relative path `word` means a local file that the container will not find there.
+    """Yield a warning if the relative path `word` names a local file that the container will not find at that path.
 
-    `workdir` is "" for the image's own working directory. `sent` has the values of --file.
+    - `workdir`: the container's working directory, or "" for the image's default.
+    - `sent`: the values of --file.
     """
     if files.source_of(_joined(workdir, word), sent):
         return
@@ -78,7 +79,10 @@ def _absolute_warning(word: str, sent: Sequence[str]) -> Iterator[str]:
 
 
 def _places(word: str, sent: Sequence[str]) -> list[str]:
-    """Return where the container would have a local path, for each sent file or folder that contains it."""
+    """Return the paths at which the container has the local path `word`.
+
+    There is one for each file or folder in `sent` that contains `word`.
+    """
     return [
         _joined(files.FOLDER, str(files.place_of(name)), os.path.relpath(word, name))
         for name in sent

@@ -56,8 +56,9 @@ def fit(cluster: Cluster, job: Obj, *, is_update: bool = False) -> list[str]:
 
 
 def quota_refusal(cluster: Cluster, namespace: str, pod: Obj) -> str:
-    """Return a message that names a ResourceQuota too small ever to hold one pod with the spec `pod`, or "" if there is
-    none.
+    """Return a message if some ResourceQuota is too small for even one pod with the spec `pod`.
+
+    The message names the quota. Return "" otherwise.
     """
     ranges, quotas = _rules(cluster, f"/api/v1/namespaces/{namespace}", pod)
     return quota.too_small(quotas, _spec(ranges, pod), 1)
@@ -97,7 +98,8 @@ def _spec(ranges: list[Obj], pod: Obj) -> PodSpec:
 
 
 def _add_limit(resources: Obj, name: str, ranges: list[Obj], quotas: dict[str, ResourceQuota], is_update: bool) -> str:
-    """Set the limit of the resource `name` to its request, if the namespace would otherwise refuse the pods.
+    """Set a container's limit for the resource `name` equal to the container's request, if the namespace would
+    otherwise refuse the pods.
 
     If there is no request to copy, return a message that says which option the user must give. Otherwise return "".
     """
@@ -141,8 +143,8 @@ def _breaches(rule: Obj, admitted: Obj) -> Iterator[str]:
 def refusal_of_pods(cluster: Cluster, found: Found, *, checks_queue: bool) -> str:
     """Wait for the first pod of a new Job. Return the API server's message if it refuses to create the pod, or else "".
 
-    With `checks_queue`, also wait for the pod's first condition, and return its message if it says that the namespace
-    may not use the queue. That is for when the scheduler could not be asked beforehand.
+    With `checks_queue`, also wait for the pod's first condition. If that condition says that the namespace may not use
+    the queue, return the condition's message. This check is for jobs that the scheduler could not check beforehand.
     """
     meta = found.obj["metadata"]
     home = f"/api/v1/namespaces/{meta['namespace']}"
@@ -167,8 +169,8 @@ def refusal_of_pods(cluster: Cluster, found: Found, *, checks_queue: bool) -> st
 
 
 def is_lasting(refusal: str) -> bool:
-    """Return whether the refusal of a pod is permanent because it is about the pod itself.
+    """Return whether the API server's refusal of a pod is permanent.
 
-    A full quota or a webhook that is down is temporary.
+    A refusal is permanent if its cause lies in the pod itself. A full quota or an unavailable webhook is temporary.
     """
     return "exceeded quota" not in refusal and any(sign in refusal for sign in _LASTING)

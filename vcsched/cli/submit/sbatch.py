@@ -1,4 +1,7 @@
-"""Translates `#SBATCH` directives into the options of `submit`. A node becomes a pod with its tasks' resources."""
+"""Translates `#SBATCH` directives into the options of `submit`.
+
+Each Slurm node becomes a pod, which requests the resources of all Slurm tasks on that node.
+"""
 
 import math
 import posixpath
@@ -51,7 +54,7 @@ def apply_directives(wanted: Obj) -> None:
 
 
 def _check_steps(wanted: Obj) -> list[str]:
-    """Adapt a Slurm script to the fact that every pod runs all of it, and return warnings.
+    """Adapt a Slurm script to the fact that every pod runs the whole script, and return warnings.
 
     Raises `WrongUseError` if the script is certain to fail.
     """
@@ -122,10 +125,10 @@ class _Translation:
         return self._ctx.get_parameter_source(option) is ParameterSource.DEFAULT
 
     def _set(self, option: str, translate: Callable[[str], object], *names: str) -> None:
-        """Set `option` by translating the first of the directives `names` that the script has, unless the command line
-        gives the option.
+        """Set `option` from a directive, unless the command line gives the option.
 
-        The value is validated as on the command line.
+        The first of the directives `names` that the script has is passed to `translate`. The result is validated as on
+        the command line.
         """
         name = next((each for each in names if each in self._found), "")
         if not name or not self._is_open(option):
@@ -143,7 +146,10 @@ class _Translation:
         return self._found[name].value if name in self._found else ""
 
     def _count(self, name: str) -> int:
-        """Return the number of a directive, the least of a range, or 0 without the directive."""
+        """Return the number that a directive gives.
+
+        For a range, return the lower end. Return 0 if the script lacks the directive.
+        """
         if name not in self._found:
             return 0
         if not (found := re.fullmatch(r"0*([1-9][0-9]{0,8})(-[0-9]+)?", self._value(name))):
@@ -170,7 +176,7 @@ class _Translation:
     def _layout(self) -> steps.Layout:
         """Return how Slurm's tasks are laid out in the pods.
 
-        If --gpus leaves too few GPUs to give each task its own, the tasks share all GPUs of their pod.
+        If a pod has too few GPUs to give each task separate ones, the tasks share all GPUs of the pod.
         """
         counts, wanted = self._counts, self._wanted
         own, sharing = counts.gpus_per_task or min(1, counts.tasks_per_gpu), counts.tasks_per_gpu or 1
@@ -248,8 +254,11 @@ class _Translation:
         return count
 
     def _warn_of_no_gpus(self) -> None:
-        """Warn if the script asks for nodes with GPUs and states no count. Some clusters give a job all GPUs of its
-        nodes; here it gets none, which is right only for a job that needs just their CPUs."""
+        """Warn if the script asks for GPU nodes without giving a number of GPUs.
+
+        Some Slurm clusters give a job all GPUs of its nodes. Here the job gets no GPU, which is right only if it needs
+        just the nodes' CPUs.
+        """
         is_stated = "gpu" in self._value("gres") or any(each.startswith("gpus") for each in self._found)
         if is_stated or self._wanted["gpus"] or not self._is_open("gpus"):
             return
@@ -360,5 +369,9 @@ class _Translation:
 
 
 def _repeated(*runs: tuple[int, int]) -> str:
-    """Return Slurm's notation for a number on each node, such as `3,2(x4)`, from pairs of a number and its nodes."""
+    """Return Slurm's notation for a list with one number per node.
+
+    Each of `runs` is a pair: a number, and how many consecutive nodes have that number. For example, (3, 1) and (2, 4)
+    give `3,2(x4)`.
+    """
     return ",".join(f"{number}" + f"(x{nodes})" * (nodes > 1) for number, nodes in runs if nodes)

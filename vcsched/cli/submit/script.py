@@ -31,8 +31,9 @@ _READS_INPUT = re.compile(r"(\S*/)?((ba|da|a|z|k)?sh( -[elsuvx]+)*|python[0-9.]*
 class Script(NamedTuple):
     """A local script that is sent with a job.
 
-    `path` is where the container has it, relative to `files.FOLDER`. `word` is the command word that named the script,
-    if that word could also name a program in the container; such a program then runs instead of the script.
+    - `path`: the script's path in the container, relative to `files.FOLDER`.
+    - `word`: the word of the command that named the script. It is set only if the word could also name a program in the
+      container. If such a program exists, the program runs instead of the script.
     """
 
     path: str
@@ -88,7 +89,7 @@ def take_script(wanted: Obj) -> Script | None:
 def warn_of_late_options(arguments: tuple[str, ...]) -> None:
     """Warn about script arguments that look like misplaced long options of the vcsched command.
 
-    There is no warning for an option that the vcsched command was given too.
+    There is no warning if the same option was also given to the vcsched command itself.
     """
     ctx, words = click.get_current_context(), {each.partition("=")[0] for each in arguments if each.startswith("--")}
     for each in ctx.command.params:
@@ -108,8 +109,8 @@ def _is_absent(word: str, sent: tuple[str, ...]) -> bool:
 
 
 def _sent_with_directives(wanted: Obj) -> Script | None:
-    """Return the script that the command passes to a shell or to Python, if it is sent with --file and has `#SBATCH`
-    lines.
+    """Return the script in a command such as `bash train.sh` or `python train.py`, provided that the script is sent
+    with --file and has `#SBATCH` lines.
     """
     words = wanted["command"]
     at = next((at for at, word in enumerate(words) if at and not word.startswith("-")), 0)
@@ -140,9 +141,10 @@ def is_script(path: Path) -> bool:
 
 
 def _input_is_script() -> bool:
-    """Return whether standard input is a file that starts with `#!`, and warn if it is another file or a pipe.
+    """Return whether standard input is a file that starts with `#!`. Warn if standard input is any other file or a
+    pipe.
 
-    The input is not consumed, because it may be the list that a shell loop around `submit` is reading.
+    The input is not consumed, because a shell loop around `submit` may be reading its own list from there.
     """
     if sys.stdin is None or sys.stdin.isatty():
         return False

@@ -23,10 +23,11 @@ _FUNCTION = re.compile(
 
 
 def with_fixed_stamps(script: Script) -> tuple[Script, list[str]]:
-    """Return the script with the current time fixed in each `date` call that builds a name, and a warning for each such
-    call that cannot be fixed.
+    """Replace the current time by the submission time in each `date` call that builds a name, such as `runs/$(date
+    +%H%M%S)`.
 
-    The pod still formats the time, in its own time zone. GNU and BusyBox both accept `-d @SECONDS`.
+    Return the changed script, and a warning for each such call that cannot be changed. The pod still formats the time,
+    in the pod's own time zone. GNU and BusyBox both accept `-d @SECONDS`.
     """
     code, option = script.aligned_code, f" -d @{int(time.time())}"
     functions = [range(*each.span()) for each in _FUNCTION.finditer(code)]
@@ -78,10 +79,11 @@ def _makes_a_name(code: str, statement: str, variable: str, arguments: str) -> b
 
 
 def _is_timer(code: str, statement: str, variable: str, arguments: str) -> bool:
-    """Return whether a `date` call seems to measure elapsed time.
+    """Return whether a `date` call seems to measure elapsed time. Any of these is taken as a sign:
 
-    It does if it is used in arithmetic, if another `date` reads its result, or if it prints seconds that are not part
-    of a name such as `run-$(date +%s)`.
+    - The result is used in arithmetic.
+    - The result is passed to another `date`.
+    - The call prints seconds, other than inside a name such as `run-$(date +%s)`.
     """
     if statement.count("((") > statement.count("))") or re.search(r"\b(let|expr)\s", statement):
         return True

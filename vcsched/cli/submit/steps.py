@@ -48,8 +48,8 @@ _OPTION = re.compile(r"(--[^=]+|-[^-])=?(.*)", re.DOTALL)
 class Layout(NamedTuple):
     """How an `srun` without options distributes Slurm's tasks.
 
-    `tasks` is the total in all pods. If `gpus_per_task` is not 0, each group of `tasks_per_gpu` tasks sees only its own
-    `gpus_per_task` GPUs.
+    `tasks` is the total in all pods. If `gpus_per_task` is not 0, the tasks are divided into groups of `tasks_per_gpu`.
+    Each group sees only its own `gpus_per_task` GPUs.
     """
 
     tasks: int
@@ -107,7 +107,11 @@ def flaw_of_scontrol(words: Sequence[str]) -> str:
 
 
 def _options(words: Sequence[str]) -> tuple[dict[str, str], list[str]]:
-    """Return the values of the options of `srun` by their long names, and the words from the first unknown one on."""
+    """Parse the arguments of `srun`.
+
+    Return the option values by long name, and the remaining words, beginning at the first word that is not a known
+    option.
+    """
     given, rest = dict[str, str](), list(words)
     while rest and (found := _OPTION.fullmatch(rest[0])):
         key, value = found.groups()

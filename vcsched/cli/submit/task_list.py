@@ -21,7 +21,10 @@ def shortened(listed: str, numbers: list[int]) -> str:
 
 
 def _spans(numbers: list[int]) -> Iterator[str]:
-    """Yield a range for each run of three or more evenly rising numbers, and the others one by one."""
+    """Yield the entries of a shortened list.
+
+    Three or more numbers that rise in equal steps become one range. Other numbers are yielded singly.
+    """
     start = 0
     while start < len(numbers):
         end, step = start + 1, numbers[min(start + 1, len(numbers) - 1)] - numbers[start]

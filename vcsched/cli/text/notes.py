@@ -21,8 +21,9 @@ def say(message: str) -> None:
 
 @contextmanager
 def notes_to(receive: Callable[[str], None]) -> Iterator[None]:
-    """Within the context, pass the messages that this thread and its asyncio tasks `say` to `receive` instead of
-    printing them.
+    """Inside the `with` block, send the messages of `say` to `receive` instead of printing them.
+
+    This affects only the current thread and its asyncio tasks.
     """
     token = _receiver.set(receive)
     try:

@@ -11,6 +11,6 @@ ORDER = [key.rpartition("/")[2] for key in (*_CAPS, *queue_times.KEYS)]
 
 
 def value_in(queue: str, setting: dict[str, Any]) -> str:
-    """Return a setting's value, with the ancestor that states it if that is not the queue itself."""
+    """Return a setting's value as text. If the queue inherits the value, the text names the ancestor that sets it."""
     source = "" if setting["queue"] == queue else f" (from {setting['queue']})"
     return f"{setting['value']}{source}"

@@ -15,7 +15,10 @@ _QUERY_IN_URL = re.compile(rb"(://[^\s\"?]*\?)[^\s\"\\]+")
 
 
 def secrets_in(configuration: bytes) -> Iterator[bytes]:
-    """Yield each line of the values of secret keys in YAML, since a log can repeat such a line without its key."""
+    """Yield the secret values in a YAML text, line by line.
+
+    A log may repeat such a line without the key that marks it as secret.
+    """
     is_secret = False
     try:
         for token in yaml.scan(configuration):

@@ -44,7 +44,8 @@ def read_configuration(file: Path | str) -> str:
 def _configuration_in(text: str, name: str) -> str:
     """Return the scheduler.conf in a ConfigMap or in chart values; any other text is returned as it is.
 
-    A literal block keeps its lines and columns, so that findings point into the manifest.
+    If the configuration is a YAML literal block, its line and column numbers are preserved, so that error messages
+    point to the right place in the manifest.
     """
     if not _HOLDERS.search(text):
         return text
@@ -111,7 +112,11 @@ def _files(name: str, recursive: bool) -> Iterator[str]:
 
 
 def read_text(file: Path | str, most_bytes: int | None = None) -> str:
-    """Return what `reading.read_text` does, by default with the limit of a manifest. Raises `WrongUseError`."""
+    """Return the text of a file that the user has named, using `reading.read_text`.
+
+    Raises `WrongUseError` if the file cannot be read or is larger than `most_bytes`. The default is the size limit for
+    a manifest.
+    """
     try:
         return reading.read_text(file, most_bytes or reading.MOST_BYTES)
     except reading.UnreadableError as error:
@@ -119,7 +124,10 @@ def read_text(file: Path | str, most_bytes: int | None = None) -> str:
 
 
 def _as_yaml(name: str, text: str) -> str:
-    """Return a file as YAML. Its syntax is checked here, where an error can name the file and its line."""
+    """Return the text of a file as YAML.
+
+    The syntax is checked here, so that an error can name the file and the line.
+    """
     try:
         if documents := _json_stream(text):
             text = "\n---\n".join(json.dumps(document, ensure_ascii=False) for document in documents)

@@ -93,10 +93,8 @@ def _waiting(cluster: Cluster, found: Found) -> Progress:
 def _check(cluster: Cluster, job: Progress, old: Obj, new: Obj, given: Obj, *, is_replaced: bool) -> None:
     """Validate the changed job with the scheduler and the API server, as a dry run under an unused name.
 
-    Raises if either refuses it.
-
-    A problem that the job already had before the change gives only a warning, unless it would leave a replacement job
-    without pods.
+    Raises an error if either of them refuses the job. A problem that existed before the change gives only a warning.
+    The exception is a problem that would leave a replacement job without pods.
     """
     refusals = []
     if job.is_submitted and is_replaced:

@@ -60,8 +60,9 @@ def as_submitted(found: Found) -> Obj:
 
 
 def drop_met_dependencies(cluster: Cluster, job: Progress, submitted: Obj) -> None:
-    """Remove the dependencies that are already met from the manifest `submitted`, because the scheduler's record of met
-    dependencies does not carry over to a replacement Job.
+    """Remove the dependencies that are already met from the manifest `submitted`.
+
+    The scheduler's record of met dependencies does not carry over to a replacement Job.
     """
     places = [mapping(each, "metadata.annotations") for each in (submitted, *templates(submitted))]
     if not (places := [each for each in places if keys.AFTER in each]):
@@ -79,9 +80,10 @@ def drop_met_dependencies(cluster: Cluster, job: Progress, submitted: Obj) -> No
 
 
 def replace(cluster: Cluster, job: Progress, old: Obj, new: Obj) -> None:
-    """Delete the job and create it from the manifest `new`. If that is refused, create it again from `old`.
+    """Delete the job, and create it again from the manifest `new`. If `new` is refused, restore the job from the
+    manifest `old`.
 
-    Until one of the two exists, a temporary file holds the old manifest, so that the user can restore the job.
+    Until the job exists again, a temporary file holds the old manifest, so that the user can restore the job by hand.
     """
     found, uid = job.found, job.obj["metadata"]["uid"]
     has_service = job.is_submitted and at(old, "spec.template.spec.subdomain")

@@ -23,8 +23,14 @@ A deleted job's state is unknown, because it may have ended in any way between t
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The state of a job when a wait is over. `exit_code` is 0 for a completed job, and for a failed one that of the
-    pod that failed first. It is None in any other state, and if no pod has reported one."""
+    """The state of a job when a wait is over.
+
+    `exit_code` is:
+
+    - 0 for a completed job;
+    - for a failed job, the exit code of the pod that failed first;
+    - None in any other state, or if no pod has reported an exit code.
+    """
 
     job: Job
     state: str
@@ -66,8 +72,9 @@ def failed_step(live: Progress) -> Result | None:
 
 
 def has_steps(live: Progress) -> bool:
-    """Return whether a job's pods may be the steps of a workflow: the job is of an unknown kind, or is a workflow whose
-    object the user may not read.
+    """Return whether a job's pods may be the steps of a workflow.
+
+    That is so if the job's kind is unknown, or if the job is a workflow whose object the user may not get.
     """
     kind = job_of(live.found).kind
     if any(kind == each.name for each in STEPS):
@@ -91,7 +98,10 @@ def _unended(job: Job, state: str) -> Result:
 
 
 def _has_started(live: Progress) -> bool:
-    """Return whether the minimum of a gang runs, or where none is stated, every pod that has a node."""
+    """Return whether a job has started: at least its minimum number of pods is running.
+
+    If the job states no minimum, every pod that has a node must be running.
+    """
     pods = [pod for pod in live.pods if at(pod, "spec.nodeName") and not at(pod, "metadata.deletionTimestamp")]
     phases = [text(pod, "status.phase") for pod in pods]
     if "Running" not in phases:

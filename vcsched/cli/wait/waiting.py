@@ -91,8 +91,8 @@ async def _next_round(jobs: list[_Awaited], timeout_s: float | None) -> None:
 class _Awaited:
     """One job that is being waited for.
 
-    `live` polls the job's objects in the API server. It is None once the objects are gone or cannot tell the result,
-    and the job history is asked instead.
+    `live` polls the job's objects in the API server. `live` becomes None once the objects are gone or cannot tell the
+    result. The job history is then asked instead.
     """
 
     def __init__(
@@ -153,8 +153,10 @@ class _Awaited:
             self._doubt_success()
 
     def _doubt_success(self) -> None:
-        """Change a successful result to unknown if one of the job's pods has failed, because the status of an unknown
-        kind is interpreted only by convention and may be misread.
+        """Change a successful result to unknown if one of the job's pods has failed.
+
+        This is for jobs of unknown kinds. Their status is interpreted only by convention, so the success may be a
+        misinterpretation.
         """
         failure = self._failed_step
         with suppress(click.ClickException):
@@ -211,5 +213,5 @@ class _Awaited:
 
 
 def _is_outage(error: click.ClickException) -> bool:
-    """Return whether the scheduler or the history may answer later."""
+    """Return whether an error is a temporary outage, so that the scheduler or the history may answer later."""
     return isinstance(error, UnavailableError | NoSchedulerError) or isinstance(error.__context__, OSError)

@@ -19,8 +19,11 @@ _JOBS = JOB.resource("v1")
 
 
 def defer(cluster: Cluster, job: Obj) -> None:
-    """Mark a new Job's manifest as suspended and auto-resuming if it has dependencies or its gang exceeds a quota. Skip
-    a Job that a dry-run create shows as managed or suspended by others; Kueue may do that without a label."""
+    """Turn a new Job's manifest into that of a deferred Job, if the Job has dependencies or its gang exceeds a quota.
+
+    A deferred Job is suspended, and labelled to be resumed automatically. The manifest stays unchanged if a dry run
+    shows that something else manages or suspends the Job. Kueue may do that without a label.
+    """
     if deferred.after_of(job) or (missing_pods(job) > 1 and _full_quota(cluster, job)):
         with suppress(ApiError):  # its creation reports the error
             admitted = cluster.request("POST", _JOBS.path(job["metadata"]["namespace"]), job, {"dryRun": "All"})
@@ -30,7 +33,10 @@ def defer(cluster: Cluster, job: Obj) -> None:
 
 
 def confirmed(cluster: Cluster, job: Obj) -> Obj:
-    """Wait for a controller to adopt a new deferred Job, and return the Job. If none does, warn and resume it."""
+    """Wait until the controllers have adopted a new deferred Job, and return the Job.
+
+    If they do not adopt it, warn and resume the Job.
+    """
     if not deferred.resumes_itself(job):
         return job
 
@@ -72,7 +78,10 @@ def set_suspended(cluster: Cluster, job: Obj, query: dict[str, str], *, value: b
 
 
 def _full_quota(cluster: Cluster, job: Obj) -> str:
-    """Return which quota cannot hold a Job's gang now; "" if all can, or if the user may not read them."""
+    """Return which ResourceQuota cannot hold a Job's gang now.
+
+    Return "" if all quotas can, or if the user may not list the quotas.
+    """
     home = f"/api/v1/namespaces/{job['metadata']['namespace']}"
     with suppress(ApiError):
         if quotas := items(cluster.find(f"{home}/resourcequotas"), "items"):

@@ -135,7 +135,8 @@ def change_all(change: Change, done: str, /, **given: Any) -> None:
 def named(words: Sequence[str], selector: str) -> tuple[str, list[tuple[str, str]]]:
     """Parse the arguments that name workloads.
 
-    Return the kind given for all of them, and a (kind, name) pair for each name. The kind "" means any kind.
+    Return two values: the kind that applies to all names, and a (kind, name) pair for each name. The kind "" means any
+    kind.
     """
     is_name = len(words) == 1 and not selector and words[0] in SHORT_NAMES
     kind = kind_of(words[0]) if words and "/" not in words[0] and not is_name else ""
@@ -182,7 +183,10 @@ def served_kinds(cluster: Cluster) -> dict[kinds.Source, str]:
 
 
 def find_one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, name: str) -> Found:
-    """Return the job of a name that `jobs` prints; `kind` may be "". Raises `click.ClickException` or `ApiError`."""
+    """Return the job that `vcsched jobs` lists under this name.
+
+    `kind` may be "". Raises `click.ClickException` or `ApiError`.
+    """
     if not kind or kind in _SOURCES:
         found = list(listed_jobs(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={name}"}))
     elif any(kind == each.name for each in (*PLAIN, *pod_groups.POD_GROUPS)):
@@ -214,8 +218,11 @@ def _plain(cluster: Cluster, kind: str, namespace: str, name: str) -> list[Found
 
 
 def _owner_of_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Found:
-    """Find a workload of a kind that is not built in, such as one of `--workload-kinds`, by a pod that it controls.
-    Raises `click.UsageError` for anything else, so that no other kind of object is changed."""
+    """Find a workload through a pod that the workload controls. This is for kinds that are not built in, such as those
+    of `--workload-kinds`.
+
+    Raises `click.UsageError` if the name belongs to anything else, so that no other kind of object is changed.
+    """
     for pod in items(cluster.request("GET", KINDS[Pod].path(namespace)), "items"):
         for owner in items(pod, "metadata.ownerReferences"):
             group, _, version = owner["apiVersion"].rpartition("/")

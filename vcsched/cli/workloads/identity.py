@@ -20,7 +20,10 @@ It may record any other kind under the key of its gang.
 
 @dataclass(frozen=True, slots=True)
 class Job:
-    """Names a job. With a `uid` it never means another job that reuses the name. An empty `kind` stands for any."""
+    """Identifies a job.
+
+    If `uid` is set, a later job that reuses the name does not match. An empty `kind` matches any kind.
+    """
 
     namespace: str
     kind: str
@@ -50,8 +53,10 @@ def same_job(job: Job, found: Found) -> Found:
 
 
 def timeline_of(job: Job, daemon: str, token: str) -> Any:
-    """Return the history's answer about a job, or without a uid about the latest of its name. Raises
-    `click.ClickException`."""
+    """Return the history's timeline of a job.
+
+    If `job` has no uid, use the latest job with that name. Raises `click.ClickException`.
+    """
     if job.uid:
         return ask(daemon, token, "/history/job", {"namespace": job.namespace, "uid": job.uid})
     return find_timeline(target_of(job), job.namespace, daemon, token)

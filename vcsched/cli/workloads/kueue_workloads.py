@@ -1,7 +1,7 @@
 """Suspends and resumes jobs that Kueue manages.
 
-Kueue owns the `suspend` field of such a job and undoes a change of it. It follows `spec.active` of the job's Workload,
-whatever the kind of the job.
+Kueue owns the `suspend` field of such a job, and reverts any change to that field. For every kind of job, Kueue obeys
+`spec.active` in the job's Workload instead.
 """
 
 from typing import Any

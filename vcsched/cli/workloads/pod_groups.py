@@ -15,7 +15,10 @@ GROUPS = (*POD_GROUPS, *LABELLED)
 
 
 def group_name(source: kinds.Source, pod: Obj) -> str | None:
-    """Return the name of the pod's group of the kind `source`, one of `GROUPS`; None if the pod names none."""
+    """Return the name of the group that a pod belongs to, or None if the pod names none.
+
+    `source` is the kind of group, one of `GROUPS`.
+    """
     labels = mapping(pod, "metadata.labels")
     if source.label:
         return labels.get(source.label)

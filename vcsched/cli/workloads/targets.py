@@ -70,8 +70,10 @@ TARGET = together(
 
 
 def target(words: Sequence[str], namespace: str, daemon: str, *, is_listing: bool) -> Target | None:
-    """Return what the arguments name, or None for everything. `is_listing`: -A or -l is given. Raises
-    `click.UsageError`."""
+    """Return the `Target` that the arguments name, or None if there are no arguments.
+
+    `is_listing` says that -A or -l is given, which rules out a name. Raises `click.UsageError`.
+    """
     if not words:
         return None
     if len(words) > 2:
@@ -100,8 +102,11 @@ def target(words: Sequence[str], namespace: str, daemon: str, *, is_listing: boo
 def answer_about(
     question: Callable[[Target], Any], about: Target, word: str, namespace: str, daemon: str, token: str
 ) -> Any:
-    """Return the answer about a target. If the target is not found or forbidden, try `word` as the KIND/NAME of a job
-    whose kind only the scheduler knows, such as one of `--workload-kinds`."""
+    """Return the answer about a target.
+
+    If the target is not found or is forbidden, ask again with `word` as the KIND/NAME of a job. The scheduler may know
+    kinds that the command does not, such as those of `--workload-kinds`.
+    """
     try:
         return question(about)
     except NotFoundError, NotAllowedError:

@@ -51,7 +51,11 @@ def field_flaws(queue: Obj) -> list[str]:
 
 
 def group_flaws(group: Obj, queues: Mapping[str, Obj]) -> list[str]:
-    """Return why a new PodGroup is refused. The queue of a vcjob was checked with the job, which may be restarting."""
+    """Return the reasons why a new PodGroup is refused.
+
+    The queue is not checked for the PodGroup of a vcjob. That check was made when the vcjob was created, and the vcjob
+    may now only be restarting.
+    """
     found = []
     if (name := at(group, "spec", "queue")) and "/" not in name and not owner_key(group, kinds.JOB):
         if name not in queues:
@@ -67,7 +71,7 @@ def group_flaws(group: Obj, queues: Mapping[str, Obj]) -> list[str]:
 class Tree:
     """Validates a queue against the other queues of the hierarchy.
 
-    `children` returns the child queues of a given name.
+    `children(name)` returns the child queues of the queue with that name.
     """
 
     def __init__(self, queues: Mapping[str, Obj], children: Callable[[str], list[Obj]]) -> None:
@@ -101,8 +105,8 @@ class Tree:
         return ""
 
     def flaws(self, queue: Obj, max_depth: int) -> list[str]:
-        """Return the errors in a queue's place in the hierarchy, and in its limits compared with those of its
-        relatives.
+        """Return the errors in a queue's position in the hierarchy, and the conflicts between the queue's limits and
+        the limits of related queues.
         """
         name, parent = name_of(queue), _parent(queue)
         if name == ROOT:

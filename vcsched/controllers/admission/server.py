@@ -42,7 +42,7 @@ class Server:
         )
 
     async def run(self) -> None:
-        """Run kopf until cancelled. It installs its signal handlers before it sets `started`."""
+        """Run kopf until cancelled. kopf installs its signal handlers before `started` is set."""
         await kopf.operator(
             registry=self.registry,
             settings=self.settings,
@@ -62,13 +62,10 @@ class Server:
 
 
 class StatelessWebhookServer(kopf.WebhookServer):
-    """A kopf webhook server that removes the uid from each reviewed object, so that kopf keeps no state for it.
+    """A kopf webhook server that removes the uid from each reviewed object, so that kopf keeps no state for the object.
 
     kopf keeps a record for each uid that it reviews in an update or a deletion, until a watch shows that the object is
     gone. Nothing is watched here, so the records would pile up. Objects without a uid share one record.
-
-    kopf keeps a record for each uid that it reviews in an update or a deletion, until a watch shows that the object is
-    gone. Nothing is watched here, so the records would pile up. Objects without a uid share one.
     """
 
     @override

@@ -185,8 +185,8 @@ def _mutating(mutation: Mutation) -> Any:
 async def _fail_interrupted(*, body: kopf.Body, patch: kopf.Patch, **_: Any) -> None:
     """Turn the reported success of a pod into a failure, as the policy in `deploy/admission/interruptions` does.
 
-    That policy's match conditions decide which pods are sent here. This must not raise: kopf answers an exception with
-    a refusal, to which `failurePolicy: Ignore` does not apply.
+    The match conditions of that policy decide which pods are sent here. This function must not raise an exception. kopf
+    would answer with a refusal, and `failurePolicy: Ignore` does not apply to refusals.
     """
     patch.status.update(phase="Failed", reason=body.status.get("reason") or "Interrupted")
 

@@ -224,8 +224,9 @@ class JobController:
         return [pod for pod in self._pods.of(key_of(job.obj)).values() if pod.job_uid == uid]
 
     def _suspects_deletion(self, memory: _Memory) -> bool:
-        """Return whether a job's pods or PodGroup have vanished, which may mean that the job is deleted and its watch
-        lags.
+        """Return whether a job's pods or PodGroup have vanished.
+
+        The job itself may then have been deleted, before the watch has shown the deletion.
         """
         if phase_of(memory.job.obj) not in ACTIVE[1:] or memory.flaw:
             return False
@@ -257,9 +258,9 @@ class JobController:
     async def _follow_policies(
         self, memory: _Memory, pods: list[JobPod], departed: dict[str, JobPod], now: float
     ) -> list[policies.Trigger] | None:
-        """Apply the policy action that is due for a job and return None.
+        """Apply the policy action that is due for a job, and return None.
 
-        If none is due, return the triggers that wait for their timeouts.
+        If no action is due, return the triggers whose timeouts are still running.
         """
         job, phase = memory.job, phase_of(memory.job.obj)
         if memory.flaw or phase not in (*ACTIVE, RESTARTING):
@@ -308,8 +309,9 @@ class JobController:
             self._record(job, Note("ExecuteAction", f"Start to execute action {first.action} ", NORMAL))
 
     def _awaits_reports(self, memory: _Memory, pods: list[JobPod], now: float) -> bool:
-        """Return whether a failed job must still wait for the kubelets to report its other pods, and if so
-        requeue it.
+        """Return whether a failed job must still wait for the kubelets to report the job's other pods.
+
+        If so, requeue the job.
         """
         memory.failing_since_s = memory.failing_since_s or now
         if (left_s := memory.failing_since_s + last_reports.patience_s(pods) - now) > 0:
@@ -317,7 +319,11 @@ class JobController:
         return left_s > 0
 
     async def _fail_at_dead_end(self, memory: _Memory, why: str, pods: list[JobPod], now: float) -> None:
-        """Fail a job that can never end, unless a dead node may be the cause: its failed pods are then replaced."""
+        """Fail a job that can never end by itself.
+
+        If a dead node may be the cause, requeue the job instead. Pods that failed because of a dead node will be
+        replaced.
+        """
         if self._awaits_reports(memory, pods, now):
             return
         job = memory.job
@@ -429,9 +435,10 @@ class JobController:
                 self._refused(memory, Note(lifecycle.FAILED_CREATE, f"Error creating pods: {error.message}"), error)
 
     def _refused(self, memory: _Memory, note: Note, error: ApiError) -> Note:
-        """Count a request that the API server refused for a job, schedule the retry, and return the note to show.
+        """Record that the API server has refused a request for a job, and schedule a retry. Return the note to show on
+        the job.
 
-        Temporary errors are raised again instead, so that an outage does not count against the job.
+        A temporary error is raised again instead, so that an outage does not count against the job.
         """
         if error.worth_a_retry or error.status == 404:
             raise error
@@ -470,7 +477,8 @@ class JobController:
 
         Stop after the first batch with an API error, and return that error.
 
-        Requests first wait in a line for their own namespace, so that other namespaces do not queue behind all of them.
+        Each namespace has its own limit on concurrent requests, which applies before the global limit. So one namespace
+        with many requests does not hold up the others.
         """
         of_namespace = self._namespace_requests.setdefault(job.namespace, asyncio.Semaphore(_POD_REQUESTS))
 

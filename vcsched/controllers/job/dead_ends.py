@@ -36,14 +36,14 @@ def reason(job: Job, pods: Collection[JobPod]) -> str:
 
 
 def stop_reason(pods: Collection[JobPod]) -> str:
-    """Return why a rule of its queue has ended a job, or "". No policy restarts such a job."""
+    """Return why a job was ended by a rule of its queue, such as a time limit, or "". No policy restarts such a job."""
     return next((pod.stop for pod in pods if pod.stop and (pod.phase == FAILED or not pod.node)), "")
 
 
 def are_stopping(pods: Collection[JobPod]) -> bool:
-    """Return whether a pod that a queue's rule has stopped is still shutting down.
+    """Return whether a pod that was stopped by a queue's rule is still shutting down.
 
-    Ending the job would delete it and its log.
+    Ending the job now would delete that pod and its log.
     """
     return any(pod.stop and pod.node and pod.phase not in (FAILED, SUCCEEDED) for pod in pods)
 
@@ -56,7 +56,10 @@ def _is_changing(job: Job, pods: Collection[JobPod]) -> bool:
 
 
 def _blocked(job: Job, present: Counter[str], failed: Counter[str]) -> list[str]:
-    """Name the tasks that lack pods and whose `dependsOn` can no longer be met, causes before their effects."""
+    """Name the tasks that lack pods and whose `dependsOn` can no longer be met.
+
+    A task is named before the tasks that it blocks.
+    """
     graph = {task.name: task.prerequisites for task in job.spec.tasks}
     blocked = []
     can_be_ready: dict[str, bool] = {}

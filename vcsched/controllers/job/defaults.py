@@ -1,7 +1,8 @@
 """Writes defaults and the names of new claims into a new vcjob's spec, where Volcano's controller would expect them.
 
-The writer of a field becomes its manager, and a later server-side apply of another value conflicts. A list counts as
-one field. So a job that was applied in that way keeps its lists, and the controller gives up the fields that it adds.
+Whoever writes a field becomes its field manager, and a later server-side apply of another value conflicts. A list
+counts as one field. So if a job was created by server-side apply, the controller leaves the job's lists unchanged. The
+controller also gives up its ownership of the fields that it adds.
 """
 
 import logging
@@ -20,7 +21,7 @@ _MANAGER = "vcsched"  # the API server takes it from the user agent
 async def write_defaults(cluster: Cluster, job: Job, scheduler_name: str, *, is_valid: bool) -> bool:
     """Write the defaults into a new vcjob's spec, and return whether the spec has changed.
 
-    An invalid job gets only its queue, which cannot change once the job has a phase.
+    An invalid job gets only the default for its queue, because the queue cannot change once the job has a phase.
     """
     meta, given = job.obj["metadata"], job.obj.get("spec") or {}
     spec = given | {"queue": given.get("queue") or await cluster.namespace_queue(job.obj) or "default"}

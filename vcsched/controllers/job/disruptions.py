@@ -1,7 +1,7 @@
 """Decides which restarts of a vcjob follow from a disruption, and therefore do not count against `maxRetry`.
 
-The peers of a disrupted pod may fail long after it was replaced, so the status keeps the time of the last disruption
-until the whole job restarts.
+The peers of a disrupted pod may fail long after that pod was replaced. So the job's status keeps the time of the last
+disruption until the whole job restarts.
 """
 
 from collections import Counter
@@ -30,9 +30,10 @@ def recorded_s(status: Obj) -> int:
 
 
 def excuses(disrupted_s: float, trigger: policies.Trigger) -> bool:
-    """Return whether a disruption at the unix time `disrupted_s` explains a trigger, so that the restart uses no retry.
+    """Return whether a restart was caused by the disruption at the unix time `disrupted_s`, and so uses no retry.
 
-    One disruption excuses one restart of the whole job, or one restart of each pod.
+    `trigger` is the policy action that asks for the restart. One disruption excuses one restart of the whole job, or
+    one restart of each pod.
     """
     pod = trigger.cause.pod
     if pod is not None and pod.cause:
@@ -47,7 +48,8 @@ def failed_peers(job: Job, status: Obj, pods: Collection[JobPod]) -> set[str]:
     """Return the names of the failed pods to replace because another pod of their gang was disrupted.
 
     These pods are older than the disruption, exited with an error, and are covered by no policy. They are returned only
-    if the gang is too small without them, since the disrupted pod's replacement could then never be scheduled.
+    if the gang is below its minimum without them. Unless they are replaced too, the disrupted pod's replacement could
+    never be scheduled.
     """
     if job.spec.min_available < 2 or not (disrupted_s := recorded_s(status)):
         return set()
@@ -58,7 +60,10 @@ def failed_peers(job: Job, status: Obj, pods: Collection[JobPod]) -> set[str]:
 
 
 def may_follow_a_lost_node(job: Job, trigger: policies.Trigger) -> bool:
-    """Return whether a trigger restarts a gang for an error that a peer on a dead node could have caused."""
+    """Return whether a trigger would restart a gang because of an error that a dead node could explain.
+
+    A pod may fail when its peer's node dies.
+    """
     cause = trigger.cause
     is_error = cause.event in (policies.POD_FAILED, policies.TASK_FAILED) and not (cause.pod and cause.pod.cause)
     return is_error and trigger.action in policies.RESTARTS and job.spec.min_available > 1
@@ -67,7 +72,7 @@ def may_follow_a_lost_node(job: Job, trigger: policies.Trigger) -> bool:
 def pause_s(pods: Iterable[JobPod], now: float) -> float:
     """Return how long to wait before replacing pods that a kubelet rejected.
 
-    This avoids a tight loop if it rejects all.
+    The pause avoids a tight loop if the kubelet rejects every pod.
     """
     first_s = min((pod.created_s for pod in pods if pod.cause == REJECTED and not pod.deleting), default=0.0)
     return max(0.0, first_s + _AFTER_REJECTION_S - now)

@@ -25,7 +25,10 @@ def record(pods: Iterable[JobPod]) -> str:
 
 
 def with_removed(job: Job, pods: Collection[JobPod], departed: Iterable[JobPod]) -> list[JobPod]:
-    """Return the pods of a job, with a stand-in for each succeeded one that others have deleted or are deleting."""
+    """Return the pods of a job.
+
+    A succeeded pod that somebody else has deleted, or is deleting, is represented by a stand-in.
+    """
     version = at(job.obj, "status", "version") or 0
     by_name = {pod.name: pod for pod in pods}
     for task, index in islice(_places(at(job.obj, "status", "controlledResources", ENTRY) or ""), MOST_PODS):

@@ -1,7 +1,8 @@
 """Delays the end of a failed vcjob until the kubelets have reported the pods that failed with it.
 
-Each kubelet takes its own time, so the first failure that is reported may be a peer's. The end of the job deletes all
-pods that still seem to run, which would include the one that failed first, and its log.
+Kubelets report at different times, so the first reported failure may be only a consequence of another pod's failure.
+The end of the job deletes all pods that still seem to run. Without the delay, the pod that really failed first could be
+deleted, with its log.
 """
 
 from collections.abc import Collection
@@ -16,10 +17,10 @@ _PHASE_S = 15.0  # it reports the pod's phase only after it has stopped the sand
 
 
 def are_needed(job: Job, trigger: policies.Trigger) -> bool:
-    """Return whether to wait for the kubelets' reports before acting, because a trigger ends the job right after a
-    failure.
+    """Return whether to wait for the kubelets to report the other pods before acting on a trigger.
 
-    A restart does not wait, since it deletes all pods and their logs anyway.
+    The wait is needed if the trigger ends the job right after a failure. A restart does not wait, since a restart
+    deletes all pods and their logs anyway.
     """
     is_last_run = (at(job.obj, "status", "retryCount") or 0) + 1 >= job.spec.max_retry
     is_failure = trigger.cause.event in (policies.POD_FAILED, policies.TASK_FAILED)

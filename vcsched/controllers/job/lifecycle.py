@@ -1,8 +1,8 @@
 """The state machine of a vcjob (spec 09 §3, §5), as pure functions from the current state to the next step.
 
 An action only changes the status: phase, version, retry count, and which pods a restart replaces. `next_step` then
-derives the deletions from that status. The controller can therefore die between any two requests; its successor
-finishes the action and does not count it again.
+derives the deletions from that status. The controller can therefore die between any two requests; the next controller
+finishes the action without counting the retry twice.
 """
 
 import copy
@@ -61,10 +61,11 @@ def restart_targets(status: Obj) -> set[str]:
 def apply_action(
     job: Job, action: str, why: str, now: float, targets: Collection[str] = (), *, disrupted_s: int = 0
 ) -> Obj | None:
-    """Return the status after an action; None if the action does nothing in the job's phase.
+    """Return a job's status after an action, or None if the action has no effect in the job's phase.
 
-    `disrupted_s` is the time of the disruption that has caused a restart. Such a restart is not counted, and the job
-    keeps its PodGroup and so its place in the queue, unless the group's phase could trigger another one.
+    If a disruption has caused a restart, `disrupted_s` is the time of the disruption. Such a restart uses no retry. The
+    job also keeps its PodGroup, and so its position in the queue. The exception is a job with a policy on the
+    PodGroup's phase, since the old phase could trigger another restart.
     """
     phase = phase_of(job.obj)
     status = copy.deepcopy(job.obj.get("status") or {})
@@ -106,7 +107,8 @@ def failed(job: Job, why: str, now: float) -> Obj:
 
 
 def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None, now: float, valid: bool) -> Step:
-    """Return the next step for a job with these pods and this PodGroup. `status` is changed and becomes the step's.
+    """Return the next step for a job with these pods and this PodGroup. `status` is changed in place, and becomes the
+    status of the returned step.
 
     The pods of a job that is not `valid` are counted, but none is created or scaled down.
     """
@@ -153,17 +155,18 @@ def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None
 
 
 def needs_mark(pod: JobPod, status: Obj) -> bool:
-    """Return whether a pod must be annotated before the controller deletes it, so that this is not taken for an
+    """Return whether the controller must annotate a pod before deleting it, so that the deletion is not mistaken for an
     eviction.
 
-    A pod of an earlier run needs no mark.
+    A pod from an earlier run of the job needs no annotation.
     """
     return not pod.marked and pod.job_version >= status.get("version", 0)
 
 
 def has_minimum(job: Job, pods: Collection[JobPod]) -> bool:
-    """Return whether a job can run without its missing pods: it has `minAvailable` pods, and each required task has
-    one.
+    """Return whether a job can run without its missing pods.
+
+    The job must have `minAvailable` pods, and each required task must have a pod.
     """
     present = Counter(pod.task for pod in pods if not pod.deleting)
     needed = (task.name for task in job.spec.tasks if task.min_available)
@@ -241,7 +244,10 @@ def _judge_running(job: Job, status: Obj, now: float) -> None:
 
 
 def _missing(job: Job, pods: Collection[JobPod]) -> list[tuple[Task, int]]:
-    """Return the pods to create next. Those of the gang come first, so that no others use up a quota that it needs."""
+    """Return the pods to create next.
+
+    The pods of the gang's minimum come first, so that other pods do not use up a quota that the gang needs.
+    """
     taken = {(pod.task, pod.index) for pod in pods}
     ready = Counter(
         pod.task

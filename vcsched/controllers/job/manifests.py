@@ -47,8 +47,9 @@ def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
 
 
 def annotation_changes(group: Obj, owner: Obj) -> Obj:
-    """Return the merge patch that copies to a PodGroup those annotations of its vcjob that may change while the job
-    runs.
+    """Return the merge patch that copies a vcjob's annotations to its PodGroup.
+
+    Only annotations that may change while the job runs are copied.
     """
     stated = picked(annotations_of(owner), [keys.SAFE_TO_FORCE_DELETE, keys.KEEP_BROKEN_GANG])
     changed = {name: text for name, text in stated.items() if annotations_of(group).get(name) != text}
@@ -106,8 +107,9 @@ def _mount_volumes(job: Job, spec: Obj) -> None:
 
 
 def _gpu_nodes(job: Job) -> dict[str, str]:
-    """Return a PodGroup annotation with the node constraints of a job's GPU pods, or nothing unless all have the same
-    ones.
+    """Return a PodGroup annotation with the node constraints of a job's GPU pods.
+
+    Return nothing if those pods differ in their constraints.
     """
     stated = []
     for spec in [task.pod_spec for task in job.spec.tasks if any(map(is_gpu, quota.pod_usage(task.pod_spec)))]:

@@ -1,7 +1,8 @@
 """From the state of a job's pods to the actions that its policies ask for (spec 09 §2).
 
 Events are derived from the state each time instead of being queued, and timeouts count from the pods' timestamps, so a
-restart of the controller loses neither. Every action removes its own cause: it deletes the pod or ends the run.
+restart of the controller loses neither. Every action removes its own cause, by deleting the pod or by ending the job's
+current run.
 """
 
 from collections import Counter, defaultdict
@@ -34,8 +35,8 @@ _CRASH_GRACE = "1m"  # for other containers to save logs, and for a kubelet to r
 class Cause(NamedTuple):
     """An event in a job to which a policy can react, such as PodFailed (spec 09 §1.3).
 
-    `since_s` is the unix time at which it began, or 0 if no timestamp tells. `grace` is the least time to wait before
-    acting on it.
+    - `since_s`: the unix time at which the event began, or 0 if there is no timestamp for it.
+    - `grace`: the minimum time to wait before acting on the event.
     """
 
     event: str
@@ -53,12 +54,19 @@ class Cause(NamedTuple):
 
     @property
     def annotation(self) -> str:
-        """The value of `keys.REPLACES`, which hands a running timeout to the pod's replacement."""
+        """This event as a value for the annotation `keys.REPLACES`.
+
+        A replacement pod gets that annotation, so that a policy's timeout keeps running.
+        """
         return f"{self.event},{self.exit_code},{int(self.since_s)}"
 
 
 class Trigger(NamedTuple):
-    """An action that a policy asks for, from `due_s` on. `target` names the pods of a partial restart."""
+    """An action that a job's policy asks for.
+
+    - `due_s`: the time from which the action is due.
+    - `target`: for a restart of only some pods, the name of those pods, such as "task/worker".
+    """
 
     action: str
     cause: Cause
@@ -72,7 +80,8 @@ def triggers(
 ) -> list[Trigger]:
     """Return the actions that the policies ask for, now or later, in the order in which their causes arose.
 
-    `pods` includes departed ones. `noticed` keeps, between calls, the start of causes that have no timestamp.
+    `pods` includes pods that have been deleted. For causes without a timestamp, `noticed` stores when each was first
+    seen, from one call to the next.
     """
     if not job.spec.policies and not any(task.policies for task in job.spec.tasks):
         return []
@@ -101,8 +110,9 @@ def triggers(
 
 
 def target_of(job: Job, action: str, pod: JobPod | None) -> str:
-    """Return the name of the pod set that the partial restart `action` replaces for `pod`, such as "task/worker", or
-    "".
+    """Return a name for the pods that the restart `action` replaces because of `pod`, such as "task/worker".
+
+    Return "" if `action` is not a restart of only some pods.
     """
     if pod is None or pod.task not in job.tasks:
         return ""
@@ -117,8 +127,9 @@ def is_targeted(job: Job, targets: Collection[str], pod: JobPod) -> bool:
 
 
 def is_simply_replaced(job: Job, pod: JobPod) -> bool:
-    """Return whether a pod has failed through a disruption and no policy restarts it, so that it is just
-    created again.
+    """Return whether a failed pod is simply created again.
+
+    That is so if a disruption caused the failure and no policy restarts the pod.
     """
     if pod.phase != FAILED or not pod.is_blameless or _first_match(job, Cause(POD_EVICTED, pod)):
         return False
@@ -222,7 +233,10 @@ def _pod_causes(job: Job, pod: JobPod) -> Iterator[Cause]:
 
 
 def _failure(job: Job, pod: JobPod) -> Cause:
-    """Return the event of a failed pod, with the first exit code of its containers that a policy names."""
+    """Return the event for a failed pod.
+
+    The event's exit code is the first of the containers' exit codes that some policy names.
+    """
     task, codes = job.tasks[pod.task], {crash.exit_code for crash in pod.crashes}
     named = (each.exit_code for each in (*task.policies, *job.spec.policies) if each.exit_code in codes)
     code = next(named, None) or pod.exit_code

@@ -33,7 +33,7 @@ class Waiting(Exception):
 class Resources:
     """Creates and deletes the claims, plugin objects and PodGroups of vcjobs.
 
-    Methods that take `status` record their work in it.
+    Methods that take `status` record in `status` what they have created.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -64,7 +64,10 @@ class Resources:
             await self._cluster.patch(kinds.POD_GROUP, group, changes)
 
     async def sync_claims(self, job: Job, status: Obj) -> None:
-        """Create the claims that the job describes, and check that those it names exist. Raises `Waiting`."""
+        """Create the claims for which the job has a spec.
+
+        Check that the claims that the job only names exist. Raises `Waiting`.
+        """
         for position, volume in enumerate(job.spec.volumes):
             name = job.claim_name(position)
             if at(status, "controlledResources", f"volume-pvc-{name}"):

@@ -130,13 +130,17 @@ class Job:
 
     @property
     def has_task_minima(self) -> bool:
-        """Whether each task's `minAvailable` is enforced, which it is only if the job's `minAvailable` is at least
-        their sum.
+        """Whether each task's `minAvailable` is enforced.
+
+        That is so only if the job's `minAvailable` is at least the sum of the tasks' values.
         """
         return self.spec.min_available >= sum(task.min_available for task in self.spec.tasks)
 
     def lacks_minimum(self, failed: Counter[str]) -> bool:
-        """Return whether the job falls below its minimum without its failed pods, which `failed` counts by task."""
+        """Return whether the job is below its minimum if its failed pods are not counted.
+
+        `failed` has the number of failed pods by task.
+        """
         return self.replicas - failed.total() < self.spec.min_available or (
             self.has_task_minima
             and any(task.replicas - failed[task.name] < task.min_available for task in self.spec.tasks)
@@ -152,7 +156,8 @@ class Job:
     def gang_sizes(self, tasks: Sequence[Task]) -> list[int]:
         """Return how many pods of each of `tasks` make up the job's `minAvailable`.
 
-        Each task first contributes its own minimum, if those are enforced. The rest comes from the earliest tasks.
+        If the tasks' minimums are enforced, each task first contributes its own minimum. The remaining pods come from
+        the earliest tasks.
         """
         sizes = [task.min_available for task in tasks] if self.has_task_minima else [0] * len(tasks)
         lacking = self.spec.min_available - sum(sizes)

@@ -1,4 +1,7 @@
-"""The checks of a vcjob (spec 09 §8). The controller reports their result on the job; the webhook refuses it."""
+"""The checks of a vcjob (spec 09 §8).
+
+If a check fails, the webhook refuses the job, and the controller reports the error on the job.
+"""
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping

@@ -1,12 +1,16 @@
-"""The retry controller: tells Kubernetes' Job controller which failed pods use a retry.
+"""The retry controller: tells Kubernetes' Job controller which failed pods use up a retry.
 
-That controller judges a pod within a second, and an index that has failed stays failed. So each new pod gets the
-condition `keys.OWN_FAILURE` as Unknown, which the `podFailurePolicy` of `submit` ignores. With `backoffLimitPerIndex`,
-a failed pod is judged again until it is replaced, so a later verdict takes effect. All state is on the pods, and
-Kubernetes counts a pod without the condition as usual, so a job's retries are bounded without this controller too.
+The Job controller judges a failed pod within a second, and an index that has failed stays failed. So each new pod gets
+the condition `keys.OWN_FAILURE` with the status Unknown. The `podFailurePolicy` from `submit` ignores the failure of
+such a pod. The retry controller later sets the real status, the *verdict*. With `backoffLimitPerIndex`, the Job
+controller judges a failed pod again until the pod is replaced, so the verdict still takes effect.
 
-The replacement waits 10 s, doubled for each earlier failure in the pod's annotations. The number of ignored failures is
-raised until the verdict, to gain time for it. It is then reset, or a job's seventh disruption would cost ten minutes.
+All state is on the pods, and Kubernetes counts a pod without the condition as usual. So a job's retries are bounded
+even without the retry controller.
+
+The Job controller waits 10 s before replacing a pod, doubled for each earlier failure in the pod's annotations. To gain
+time for the verdict, the retry controller raises the annotated number of ignored failures. After the verdict the number
+is reset. Otherwise a job's seventh disruption would cost ten minutes.
 """
 
 import asyncio
@@ -43,7 +47,8 @@ _EVENTS = {
 
 
 class RetryController:
-    """Decides for each failed pod with `keys.JUDGE_FAILURES` whether it uses one of its Job's retries.
+    """Decides whether a failed pod uses up one of its Job's retries. Only pods with `keys.JUDGE_FAILURES` are
+    considered.
 
     The verdict is written as a pod condition. A work key is "namespace/uid" of a gang's Job or of a single pod.
     """
@@ -144,10 +149,10 @@ class RetryController:
 
 
 def _ignored_failures(earlier: int, verdict: Verdict) -> int:
-    """Return the count of ignored failures to write on a pod, which sets the Job controller's back-off.
+    """Return the count of ignored failures to write on a pod. The count determines the Job controller's back-off.
 
-    It is raised while the verdict is open, and reset afterwards. After a kubelet's rejection it keeps growing, as all
-    nodes may reject the pod.
+    The count is raised while it is undecided whether the failure uses a retry, and is reset afterwards. If a kubelet
+    has rejected the pod, the count keeps growing, since all nodes may reject the pod.
     """
     if not verdict.is_final:
         return earlier + DOUBLINGS
@@ -159,10 +164,10 @@ def _stage(verdict: Verdict) -> tuple[bool, ...]:
 
 
 def _strands_peers(pod: WatchedPod) -> bool:
-    """Return whether a pod ran torchrun and was lost with its node, so that its peers hang.
+    """Return whether a pod ran torchrun and was lost with its node, which leaves the other ranks stuck.
 
-    A lost node closes no connection, so the other ranks wait for up to 30 minutes. Other programs may accept a
-    replacement.
+    A lost node closes no connection, so the other ranks wait for up to 30 minutes. Programs other than torchrun may
+    accept a replacement pod.
     """
     is_lost = pod.status.phase == FAILED and pod.condition(keys.DISRUPTION_TARGET).reason in _SILENT_ENDS
     is_kept = (pod.metadata.annotations or {}).get(keys.KEEP_BROKEN_GANG) == "true"

@@ -1,4 +1,4 @@
-"""Lets a namespace finish its deletion although it has a Job with `backoffLimitPerIndex`, as `submit` makes them.
+"""Keeps Jobs with `backoffLimitPerIndex`, such as those from `submit`, from blocking the deletion of a namespace.
 
 Kubernetes keeps the finalizer of such a Job's deleted pod until the pod is replaced. In a namespace that is being
 deleted no pod can be created, and the Job is deleted only after all pods. So the finalizer is removed here.

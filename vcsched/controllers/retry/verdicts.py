@@ -1,8 +1,10 @@
-"""Decides which failures of a gang's pods are its own, as pure functions.
+"""Decides which failures of a gang's pods use up a retry, and which are excused by a disruption. Pure functions.
 
-A disruption excuses one failure of each *survivor*, which is a pod that ran at the time. A new pod that fails beside a
-survivor may have met a peer that hangs in the old run, so it is excused too, and the whole gang restarts. No survivor
-is left then, and the next failure counts. A gang whose survivors are known to hang restarts at once.
+A *survivor* is a pod that was running when a peer was disrupted. The disruption excuses one failure of each survivor.
+
+A new pod may fail because a survivor is still stuck in the old run. So a new pod that fails while a survivor runs is
+excused too, and the whole gang restarts. After that restart no survivor is left, and the next failure counts. If the
+survivors are known to be stuck, the gang restarts at once.
 """
 
 import math
@@ -34,9 +36,9 @@ CRASHED = Verdict("True", "Error")
 
 @dataclass(slots=True)
 class Rank:
-    """What the retry controller knows about one pod of a Job that has not succeeded.
+    """What the retry controller knows about one pod of a Job.
 
-    `cause` is from `pod_status.cause_of`.
+    Only pods that have not succeeded are tracked. `cause` is from `pod_status.cause_of`.
     """
 
     name: str
@@ -57,17 +59,20 @@ class Rank:
 
 
 def nodes_in_doubt(ranks: Collection[Rank]) -> set[str]:
-    """Return the nodes whose loss would explain a failure that has no other excuse yet."""
+    """Return the nodes to check for a failure that is still unexplained.
+
+    The loss of one of these nodes would excuse the failure.
+    """
     if any(rank.awaits_verdict and not rank.cause and rank.verdict != SURVIVOR for rank in ranks):
         return {rank.node for rank in ranks if rank.node and not rank.failed}
     return set()
 
 
 def next_verdicts(ranks: Collection[Rank], nodes: Liveness) -> list[tuple[Rank, Verdict]]:
-    """Return the verdicts to write next on the pods of a gang.
+    """Return the verdicts to write next on the pods of a gang. A verdict says whether a pod's failure uses up a retry.
 
-    The verdicts on a disrupted pod's peers are returned first, and its own by a later call. A controller that takes
-    over in between then comes to the same result.
+    After a disruption, the verdicts for the other pods are returned first. The verdict for the disrupted pod comes from
+    a later call. With this order, a controller that takes over in between reaches the same result.
     """
     undecided = sorted((rank for rank in ranks if not rank.verdict.is_final), key=lambda rank: rank.finished_s)
     causes = {rank.cause for rank in undecided}

@@ -28,8 +28,8 @@ TRIAL_S = 60.0
 class Asker:
     """Sends questions to the session thread on behalf of all HTTP servers of the daemon.
 
-    With `read`, answers about Jobs without pods are completed from the API server before they are cached, so that all
-    open web pages share those requests.
+    `read` fetches objects from the API server. If `read` is given, it is used to complete the answers about Jobs
+    without pods. The completed answers are cached, so that all open web pages share those API requests.
     """
 
     def __init__(self, scheduling: SchedulingThread, read: Read | None = None, caller_namespace: str = "") -> None:
@@ -44,8 +44,8 @@ class Asker:
     async def ask(self, question: str, args: Mapping[str, Any]) -> Any:
         """Return the answer to a question.
 
-        Raises TimeoutError if none comes. On a standby its message names the leader, and on a new leader it says what
-        that still waits for.
+        Raises TimeoutError if no answer comes. On a standby replica, the error names the leader. On a leader that is
+        still starting, the error says what the leader is waiting for.
         """
         if not self._scheduling.runs_sessions:
             if missing := self._scheduling.lacking():
@@ -71,5 +71,8 @@ class Asker:
             return await trial()
 
     async def listable(self, token: str, namespaces: Collection[str]) -> Collection[str] | None:
-        """Return in which of these namespaces a token may list PodGroups; None for all."""
+        """Return the namespaces among `namespaces` in which a token may list PodGroups.
+
+        Return None if the token may list them cluster-wide.
+        """
         return await asyncio.to_thread(self._scheduling.io.listable, token, namespaces, self._caller_namespace)

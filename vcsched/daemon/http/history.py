@@ -1,6 +1,6 @@
 """Forwards `/history/…` to the history process, with the namespaces that the caller may see.
 
-The session thread takes no part, so scheduling does not depend on the history, and a standby answers too.
+The session thread is not involved, so scheduling does not depend on the history, and a standby answers too.
 """
 
 from collections.abc import Mapping

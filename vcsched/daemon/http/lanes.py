@@ -1,4 +1,5 @@
-"""Trials wait in lanes, so that a short one never waits for a long one.
+"""Lanes are waiting lines for trials. Short and long trials use separate lanes, so that a short trial never waits for a
+long one.
 
 Each trial is a copy of the process that uses a core and may copy most of its memory, so a lane runs one at a time.
 """
@@ -30,7 +31,10 @@ class Lane:
 
     @asynccontextmanager
     async def turn(self) -> AsyncIterator[None]:
-        """Wait for the earlier trials, and keep later ones waiting. Raises `BusyError`."""
+        """Wait until the earlier trials of this lane have finished.
+
+        Later trials wait until the `with` block ends. Raises `BusyError` if the lane is full.
+        """
         self.check_capacity()
         self._trials += 1
         try:

@@ -24,7 +24,7 @@ Work = Callable[[Callable[[Any], None]], Awaitable[Any]]
 class PolledTrials:
     """Tracks the trials of one `Lane` whose clients poll for the result.
 
-    A trial's key includes the name that its client gave it and the client's permissions.
+    A trial's key includes the client's permissions and the name that the client chose for the trial.
     """
 
     def __init__(self, lane: Lane) -> None:

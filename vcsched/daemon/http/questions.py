@@ -1,10 +1,13 @@
 """The HTTP routes for questions about the cluster.
 
-`/explain` says why something waits, `/queues` what each queue holds, `/plan` what a change would do, and `/when` how
-long a job will wait. `/record` starts a recording.
+- `/explain`: why something waits.
+- `/queues`: what each queue holds.
+- `/plan`: what a change would do.
+- `/when`: how long a job will wait.
+- `/record`: starts a recording.
 
-Anybody may ask from this machine or pod, where `kubectl port-forward` arrives. Other callers need a token. They see the
-jobs whose PodGroups the token may list, and other jobs only in totals (`sight`).
+Anybody may ask from this machine or pod, which includes `kubectl port-forward`. Other callers need a token. They see a
+job if the token may list the job's PodGroup. Other jobs appear only in totals (see the module `sight`).
 """
 
 from collections.abc import Awaitable, Callable, Mapping
@@ -190,7 +193,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
 def dump_route(ask: Ask) -> Route:
     """Return the route `/dump`, which sends the compressed cluster state.
 
-    It serves only this machine, as no token's rights cover all of that.
+    The route serves only callers on this machine, because no token's permissions cover the whole cluster state.
     """
 
     async def dump(asked: Asked) -> Reply:
@@ -233,9 +236,10 @@ def _selector(asked: Asked) -> str:
 
 
 async def _tried_out(ask: Ask, group: AboutPodGroup, sight: Sight, asked: Asked) -> AboutPodGroup:
-    """Add to the explanation of a waiting PodGroup which jobs are ahead and, if requested, which changes would help.
+    """Add the results of trials to the explanation of a waiting PodGroup.
 
-    If one of these trials fails, return what was found before.
+    One trial finds the jobs that are ahead. If the query has `helps`, another trial finds the changes that would help.
+    If a trial fails, return the explanation with the results so far.
     """
     if group.why is not None and (group.trouble is None or group.gang.statuses.get("pending")):
         with suppress(Refused):
@@ -288,8 +292,9 @@ def _namespace(kind: str, key: str) -> str | None:
 async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
     """Return which namespaces the caller of a request may see, or raise `Refused`.
 
-    A remote caller must be allowed to list PodGroups in `namespace`, or in any namespace if that is "". Only namespaces
-    with jobs are reviewed, so a client adds its own in the query parameter `own`.
+    A remote caller must be allowed to list PodGroups in `namespace`, or in any namespace if that is "". Permissions are
+    checked only for namespaces that have jobs. A client can name its own namespace in the query parameter `own` to have
+    that namespace checked too.
     """
     if asked.is_cross_origin:
         raise Refused("requests from pages of another origin are refused", 403)

@@ -60,8 +60,8 @@ def metrics_routes(exposition: Callable[[], bytes] | None, command: Sequence[str
 def _metrics_type(accept: str) -> str:
     """Return the content type of the metrics for an Accept header.
 
-    The output is valid in both versions of the text format. Every scraper reads 0.0.4, so 1.0.0 is named only to a
-    scraper that accepts nothing else.
+    The output is valid in both versions of the text format. Every scraper understands version 0.0.4, so version 1.0.0
+    is declared only to a scraper that accepts nothing else.
     """
     version = "1.0.0" if re.search(r"text/plain; *version=1\.0\.0", accept) and "0.0.4" not in accept else "0.0.4"
     return f"text/plain; version={version}; charset=utf-8"

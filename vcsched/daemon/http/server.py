@@ -1,7 +1,7 @@
 """Small HTTP servers of the daemon, run in the main thread (spec 02 §4).
 
-Routes are plain functions from what is `Asked` to a `Reply`, so that nobody else needs to know the HTTP library.
-What is served where is in `routes` and `log_level`.
+A route is a plain function that takes a request (`Asked`) and returns a `Reply`, so no other module needs to know the
+HTTP library. The modules `routes` and `log_level` define the routes.
 """
 
 import asyncio
@@ -50,9 +50,11 @@ class Reply(NamedTuple):
 class Asked(NamedTuple):
     """An HTTP request, as a route sees it.
 
-    `is_local` says that it comes from this machine or pod. `token` is the client's bearer token, or "". `accept` is the
-    Accept header. `is_cross_origin` says that a web page of another origin sent it. `is_browser_get` marks a browser's
-    request with a safe method, which must change nothing.
+    - `is_local`: the request comes from this machine or pod.
+    - `token`: the client's bearer token, or "".
+    - `accept`: the Accept header.
+    - `is_cross_origin`: a web page of another origin sent the request.
+    - `is_browser_get`: a browser sent the request with a safe method such as GET, so the request must change nothing.
     """
 
     query: Mapping[str, str]
@@ -84,7 +86,10 @@ class Server:
 
 
 async def serve(routes: Mapping[str, Route], address: str, tls: ssl.SSLContext | None = None) -> Server:
-    """Serve on `host:port`, the host empty for all addresses. OSError if that cannot be bound."""
+    """Start an HTTP server on `host:port`.
+
+    An empty host means all addresses. Raises OSError if the address cannot be bound.
+    """
     host, port = split_address(address)
     runner, connections = await _prepare(routes)
     loop = asyncio.get_running_loop()
@@ -99,7 +104,10 @@ async def serve(routes: Mapping[str, Route], address: str, tls: ssl.SSLContext |
 
 
 async def serve_unix(routes: Mapping[str, Route], path: Path) -> Server:
-    """Serve on a Unix socket that only the own user may use; a socket left there before is replaced."""
+    """Start an HTTP server on a Unix socket that only this process's user may use.
+
+    An old socket at `path` is replaced.
+    """
     if path.is_socket():
         path.unlink()
     runner, connections = await _prepare(routes)

@@ -1,8 +1,8 @@
 """Answers about the whole cluster, which are cached because clients ask for them again and again.
 
-Most of them come from a fork, and after any fork the next session is slower: each memory page that it writes causes a
-fault. So the views of all open pages expire together. Their forks then come close together, and most sessions follow
-none.
+Most of these answers are computed in a forked process. A fork slows down the next session, because each memory page
+that the session writes causes a page fault. So the cached answers of all open web pages expire together. The forks then
+happen close together, and few sessions are slowed down.
 """
 
 import asyncio
@@ -34,7 +34,10 @@ async def unchanged(_question: str, answer: Any) -> Any:
 
 @dataclass
 class _Batch:
-    """Answers that expire together. `changes` is the number of changes to the cluster before the first of them."""
+    """Cached answers that expire together.
+
+    `changes` is the value of the cluster's change counter before the first answer was computed.
+    """
 
     began: float
     changes: int
@@ -84,8 +87,9 @@ class Shown:
     def news(self) -> tuple[int, float]:
         """Return the change counter and the last session's duration for the web page.
 
-        While the page's answers are cached, the counter stays at the value they were computed for. A page reloads once
-        for each change that it hears of, so it would otherwise keep an outdated view.
+        While the page's answers are cached, the counter keeps the value that it had when the answers were computed. A
+        page reloads only once for each change of the counter. If the counter moved earlier, the page would reload the
+        cached answers and stay outdated.
         """
         (changes, ms), batch = self._news(), self._batches.get(_PAGES)
         return batch.changes if batch is not None and batch.is_fresh(self._clock()) else changes, ms

@@ -24,7 +24,11 @@ class AllBut:
 
 
 class Sight(NamedTuple):
-    """What a caller may see. Jobs in the `hidden` namespaces are not named; it is empty if the caller may list all."""
+    """What a caller may see.
+
+    Answers do not name the jobs in the `hidden` namespaces. `hidden` is empty if the caller may list PodGroups
+    cluster-wide.
+    """
 
     hidden: AllBut | tuple[()] = ()
 
@@ -45,9 +49,9 @@ class Sights:
         self._kept: dict[str, tuple[float, dict[str, bool] | None]] = {}  # by token: since when, and what they may
 
     async def of(self, token: str, namespace: str) -> Sight | None:
-        """Return which of the known namespaces and `namespace` a token may see, or None if it may see none.
+        """Return which namespaces a token may see, or None if the token may see none.
 
-        Reviews are cached for a minute.
+        The namespaces that have jobs are checked, and so is `namespace`. The results are cached for a minute.
         """
         known = {*await self._known(), *([namespace] if namespace else [])}
         now = time.monotonic()

@@ -1,7 +1,8 @@
 """Adds expected start times to job lists. All callers and the web page share one simulation, which runs on demand.
 
 A simulation of a large cluster takes seconds, so a list does not wait for it and uses the previous result. With
-`start=own`, a list gets a simulation of its own, which `submit` needs for a job that no earlier one knows.
+`start=own`, a list gets a simulation of its own. `submit` needs that, because earlier simulations do not know the new
+job.
 """
 
 import asyncio
@@ -78,8 +79,8 @@ class SharedStarts:
     async def _simulate_if_due(self, *, is_page: bool) -> None:
         """Start a simulation if one is due, and wait for it if it is likely to be quick.
 
-        The web page asks again at every change, so it never gets the extra simulations that commands get in a small
-        cluster.
+        In a small cluster, requests from commands get additional simulations. Requests from the web page never do,
+        because the page asks again at every change.
         """
         last, wait_s = self._last, 0.0
         is_quick = not is_page and self._pods() <= FEW_PODS and last.took_s < QUICK_S

@@ -1,7 +1,7 @@
 """Asks the source of node loads in a thread of its own, so that no session waits for it.
 
-Results reach the session thread over the link. A round that fails changes nothing: the loads that are known keep their
-time and become stale.
+Results reach the session thread over the link. A failed poll changes nothing: the known loads keep their timestamps,
+and eventually become stale.
 """
 
 import logging

@@ -104,7 +104,7 @@ class Options:
 
     @property
     def serves_tls(self) -> bool:
-        """Whether the health server speaks TLS: only with all three files."""
+        """Whether the health server uses TLS. It does only if the CA, certificate and key files are all given."""
         return bool(self.ca_cert_file and self.tls_cert_file and self.tls_private_key_file)
 
     @property

@@ -1,7 +1,7 @@
 """Feature gates: ours, and Kubernetes' with the defaults of the connected server's version (spec 02 §1.4).
 
-Volcano links one Kubernetes release; the defaults it uses are nevertheless those of the API server it
-talks to, so that a filter does not count on objects the server does not have. An explicit flag wins.
+Volcano is built against one Kubernetes release, but takes the defaults of the gates from the API server's version. That
+way no filter relies on objects that the server does not have. A gate that is set by a flag overrides its default.
 """
 
 from collections.abc import Iterable, Mapping

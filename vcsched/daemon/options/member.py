@@ -1,4 +1,6 @@
-"""Hash sharding as Volcano's environment asks for it: which of how many schedulers this one is (spec 02 §9.3)."""
+"""Takes the settings for hash sharding from Volcano's environment variables: how many schedulers there are, and which
+of them this process is (spec 02 §9.3).
+"""
 
 from collections.abc import Mapping
 

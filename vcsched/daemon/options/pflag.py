@@ -1,9 +1,15 @@
 """Command-line flags with the syntax of Go's pflag (spec 02 §1.1).
 
-argparse and click cannot be configured to follow it: a bare boolean never takes the next argument, `_` and `-` are
-the same in names, a first occurrence of a list replaces its default, `-v3` and `-v=3` are shorthands, positional
-arguments are ignored (the stock manifests pass a literal `2>&1`), and a name may not be abbreviated. The rules are
-few, so they are here; `flags` declares the flags.
+argparse and click cannot be configured to follow pflag's rules:
+
+- A bare boolean flag never takes the next argument as its value.
+- `_` and `-` are the same in names.
+- The first occurrence of a list flag replaces the default.
+- `-v3` and `-v=3` are shorthands.
+- Positional arguments are ignored. The stock manifests pass a literal `2>&1`.
+- A name may not be abbreviated.
+
+The rules are few, so this module implements them. The module `flags` declares the flags.
 """
 
 import csv
@@ -27,7 +33,10 @@ class HelpWanted(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """A type of flag: how its text is read and shown. `repeats` kinds collect tuples."""
+    """A type of flag: how a value is parsed and printed.
+
+    If `repeats` is true, the flag may be given several times, and its values are collected in a tuple.
+    """
 
     name: str
     read: Callable[[str], Any]

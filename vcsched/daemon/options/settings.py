@@ -73,8 +73,9 @@ def kinds_of(options: Options, gates: FeatureGates) -> tuple[type[Object], ...]:
 
 
 def allowed(kinds: Iterable[type[Object]], gates: FeatureGates) -> tuple[type[Object], ...]:
-    """Return `kinds` without duplicates, and without those that a feature gate turns off although a plugin
-    reads them.
+    """Return `kinds` without duplicates.
+
+    A kind that a feature gate turns off is left out, even if a plugin asks for that kind.
     """
     return tuple(kind for kind in dict.fromkeys(kinds) if kind is not Numatopology or gates.is_on("ResourceTopology"))
 
@@ -154,8 +155,8 @@ def io_settings_of(options: Options, member: Member | None = None) -> IOSettings
 def lease_of(options: Options, member: Member | None = None) -> LeaseSettings | None:
     """Return the settings of the leader lease, or None if no lease is needed.
 
-    Under hash sharding, each scheduler has a lease of its own. It needs one even without leader election: if its node
-    is cut off, a second pod of the same name may start while the first still runs.
+    Under hash sharding, each scheduler has a lease of its own. The lease is needed even without leader election. If the
+    scheduler's node is cut off, a second pod of the same name may start while the first pod still runs.
     """
     if not options.leader_elect and member is None:
         return None

@@ -1,4 +1,4 @@
-"""Nodes and Queues as an export has them."""
+"""Reduces Nodes and Queues to the fields that `/history/export` returns."""
 
 from typing import Any
 
@@ -12,8 +12,9 @@ _LIMITS = (keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER, keys.DEFAULT_TIME_LIM
 
 
 def exported(obj: Object | None) -> dict[str, Any] | None:
-    """Return the rarely changing fields of a Node or Queue that a replay reads, or None if the object is
-    not exported.
+    """Return the fields of a Node or Queue that a replay needs and that rarely change.
+
+    Return None if the object is not exported.
     """
     if obj is None:
         return None

@@ -45,11 +45,11 @@ def gpus_of(known: Catalogue, pod: Pod, request: Mapping[str, float]) -> float:
 
 
 def gpu_type_of(known: Catalogue, pod: Pod) -> str | None:
-    """Return the GPU type of a placed pod as the scheduler names it, several joined by commas, or None if none is
-    stated.
+    """Return the GPU type of a placed pod, as the scheduler names it. Several types are joined by commas. Return None
+    if no type is known.
 
-    The type comes from the node's label, or else from its DRA devices. If those have several types, the devices that
-    the pod has claimed decide.
+    The type comes from the node's label, or else from the node's DRA devices. If the node's devices have several types,
+    the devices that the pod has claimed decide.
     """
     devices = known.device_types.of_node(pod.spec.node_name)
     types = set(devices.values())
@@ -96,7 +96,7 @@ def _shared(pod: Pod, node: Node, request: Mapping[str, float]) -> float:
 
 
 def _claimed(known: Catalogue, pod: Pod) -> Iterator[DeviceResult]:
-    """Yield the GPUs in a pod's claims. A claim that pods share counts for the first of them."""
+    """Yield the GPUs in a pod's claims. A claim that several pods share counts only for the first of those pods."""
     names = {each.resource_claim_name for each in pod.status.resource_claim_statuses}
     for name in names | {each.resource_claim_name for each in pod.spec.resource_claims}:
         status = (known.get(ResourceClaim, f"{pod.metadata.namespace}/{name}") or ResourceClaim()).status

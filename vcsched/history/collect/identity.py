@@ -21,14 +21,14 @@ from vcsched.model.workloads.podgroup import Obstacle, chain_of, leaves
 
 @dataclass(slots=True)
 class Identity:
-    """The job that a pod, PodGroup or workload belongs to, as far as that one object tells.
+    """The job that a pod, PodGroup or workload belongs to, as far as that one object shows.
 
-    `key` is the uid of the object that the job is named after, which stays the same when a controller adds or removes a
-    PodGroup. A gang without an object of its own has the scheduler's key.
-
-    `anchors` are the uids of the objects that keep the job alive while it has no pods. `owner` is the anchor that
-    reports the job's state, or "". `steps_of` is the uid of the workflow, or of the owner of an unknown kind, after
-    which this job and maybe others are named.
+    - `key`: the uid of the object that the job is named after. The key stays the same when a controller adds or removes
+      a PodGroup. A gang without an object of its own has the scheduler's job key.
+    - `anchors`: the uids of the objects that keep the job alive while it has no pods.
+    - `owner`: the anchor that reports the job's state, or "".
+    - `steps_of`: the uid of the workflow, or of the owner of an unknown kind, that the job is named after. Other jobs
+      may be named after the same owner.
     """
 
     key: str
@@ -46,7 +46,7 @@ class Identity:
 
 
 def of_pod(known: Catalogue, pod: Pod) -> Identity | None:
-    """Return the job of a pod; None while it waits for a group that does not exist."""
+    """Return the job of a pod, or None while the pod waits for a group that does not exist."""
     meta = pod.metadata
     known.workloads.looked_up = []  # only the scheduler reads it
     member, group = known.workloads.member(pod), known.get(PodGroup, podflags.job_key(pod))

@@ -1,6 +1,6 @@
-"""Feeds the tracker with one round of watches.
+"""Passes the events of one set of watches (`Watches`) to the tracker.
 
-Ended jobs are shelved, and their records are read again if they change.
+Ended jobs are shelved. If a shelved job changes, its record is loaded from the database again.
 """
 
 import time
@@ -28,8 +28,8 @@ _SLICE_S = 0.25
 class Intake:
     """Passes watch events to the tracker, and shelves ended jobs to save memory.
 
-    `unchecked` has the names that were shelved during the first lists. Their jobs may lack a record, if they ended
-    during a gap or before the history was installed.
+    `unchecked` has the names of the objects that were shelved during the first lists. Such a job may have no record: it
+    may have ended while the history was not running, or before the history was installed.
     """
 
     def __init__(self, tracker: Tracker, read: Read, steady: Callable[[], float] = time.monotonic) -> None:
@@ -41,7 +41,7 @@ class Intake:
         self._gap = 0.0
 
     def gather(self, messages: Sequence[Inbound]) -> None:
-        """Take in a part of the first lists."""
+        """Process some of the messages of the first lists."""
         self._listed += self.ended_jobs.take(messages)
 
     async def catch_up(self, now: float, gap: float) -> Batch:
@@ -60,8 +60,9 @@ class Intake:
         return batch
 
     async def check_some(self, now: float) -> Batch:
-        """Check names from `unchecked` against the database for a moment, and return new records for the first jobs
-        that lack one.
+        """Look for shelved jobs that have no record in the database, and return new records for them.
+
+        One call checks names from `unchecked` for a short time only, and stops as soon as it has found such jobs.
         """
         until, missing = time.monotonic() + _SLICE_S, list[Object]()
         while self.unchecked and not missing and time.monotonic() < until:
@@ -77,7 +78,9 @@ class Intake:
         return batch
 
     async def _resume(self, messages: Sequence[Inbound]) -> None:
-        """Load the stored records of the objects in `messages` into the tracker, if it has dropped them."""
+        """Load the stored records of the objects in `messages` into the tracker, if the tracker has dropped those
+        records.
+        """
         objects = [each.obj for each in messages if type(each) is Upsert]
         uids = [obj.metadata.uid for obj in objects if _may_have_record(obj) and not self._tracker.knows(obj)]
         if uids:

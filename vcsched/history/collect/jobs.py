@@ -34,7 +34,10 @@ _STATE_AFTER = {EVICTED: FAILED, DELETED: CANCELLED, UNKNOWN: UNKNOWN, COMPLETED
 
 
 def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: float, gap: float | None) -> None:
-    """Recompute a job's record from its pods and its owner. While catching up after a gap, `gap` is when that began."""
+    """Recompute a job's record from its pods and its owner.
+
+    `gap` is set while the history catches up after a period without observation, and is the start of that period.
+    """
     summary, progress = known.summary(job.progress.owner), job.progress
     if known.restricted_queues:
         _follow_queue(job, pods)
@@ -68,9 +71,9 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
 
 
 def _follow_queue(job: JobRecord, pods: Collection[TrackedPod]) -> None:
-    """Set a job's queue to the one that the scheduler recorded on its last pod.
+    """Set a job's queue to the queue that the scheduler recorded on the job's last pod.
 
-    Pods that ended earlier may have missed a move.
+    Pods that ended earlier may still name a queue that the job has since left.
     """
     recorded = [(pod.run.ended, pod.run.started, pod.queue) for pod in pods if pod.run and pod.queue is not None]
     if recorded:
@@ -80,9 +83,9 @@ def _follow_queue(job: JobRecord, pods: Collection[TrackedPod]) -> None:
 
 
 def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None, group: PodGroup | None) -> str:
-    """Return a job's state, or "" if it was removed before it ended.
+    """Return a job's state, or "" if the job was removed before it ended.
 
-    The owner's status takes precedence over the pods'.
+    The owner's status takes precedence over the status of the pods.
     """
     progress = job.progress
     if summary is not None and summary.state:
@@ -112,7 +115,10 @@ def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None
 
 
 def _was_stopped(job: JobRecord, state: str, summary: Summary | None) -> bool:
-    """Return whether a rule of its queue has ended a job, whose owner may then be suspended, stopped or deleted."""
+    """Return whether a job was ended by a rule of its queue, such as a time limit.
+
+    The job's owner may then appear as suspended, stopped or deleted.
+    """
     progress = job.progress
     if not progress.stop_reason or state in (PENDING, RUNNING) or (summary is not None and state == COMPLETED):
         return False
@@ -146,7 +152,7 @@ def _blame(job: JobRecord, summary: Summary) -> None:
 def _wait(job: JobRecord, pods: Collection[TrackedPod], group: PodGroup | None, now: float) -> None:
     """Record why a pending job waits.
 
-    Add a timeline entry if the scheduler's reason has changed in more than numbers.
+    Add a timeline entry if the scheduler's reason has changed, unless only the numbers in the reason differ.
     """
     said: PodCondition | PodGroupCondition | None = next((pod.why for pod in pods if pod.is_waiting and pod.why), None)
     if not pods and group is not None:
@@ -181,7 +187,7 @@ def add_note(job: JobRecord, entry: Entry) -> None:
 
 
 def _measure(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue) -> None:
-    """Update a job's recorded size and roles, which describe the largest set of pods that it had at one time."""
+    """Update a job's recorded size and roles. Both describe the largest set of pods that the job had at one time."""
     counted = [pod for pod in pods if not pod.is_leaving]
     if not job.roles and len(counted) < job.min_member:  # they ended before they were seen, and some may be retries
         workload = known.workloads.by_uid.get(job.progress.owner)

@@ -15,9 +15,9 @@ from vcsched.model.work import unix_time
 
 
 def follow(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: float) -> list[RunRecord]:
-    """Add a timeline entry for each node that is not ready and runs a pod of the job.
+    """Add a timeline entry for each node that is not ready and has a pod of the job.
 
-    If the job has ended or is gone, also end the runs on those nodes, and return them.
+    If the job has ended or is gone, also end the run records of the pods on those nodes, and return those records.
     """
     if not known.down_nodes:
         return []

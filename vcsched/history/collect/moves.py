@@ -1,4 +1,4 @@
-"""Follows the edits that take a job to another queue, most of which change none of its pods."""
+"""Detects edits that move a job to another queue. Most such edits change none of the job's pods."""
 
 from collections.abc import Mapping
 
@@ -14,7 +14,7 @@ from vcsched.kube.objects import Object, Pod, PodGroup
 
 
 class Moves:
-    """Keeps one pod of each unfinished job, from which its queue is derived again after an edit."""
+    """Keeps one sample pod for each unfinished job. After an edit, the job's queue is derived again from that pod."""
 
     def __init__(self) -> None:
         self.stale: set[str] = set()  # the keys of jobs that may have moved
@@ -24,7 +24,8 @@ class Moves:
     def note_pod(self, key: str, pod: Pod, members: Mapping[str, TrackedPod]) -> None:
         """Consider a waiting or running pod as the sample of the job `key`.
 
-        A pod that names a queue decides for its whole gang, so it is not replaced by a peer that names none.
+        A pod that names a queue decides for its whole gang. So such a sample is never replaced by a pod that names no
+        queue.
         """
         old = self._samples.get(key)
         if old is None or _names(old) != _names(pod):
@@ -34,7 +35,10 @@ class Moves:
             self._samples[key] = pod
 
     def note_edits(self, objects: list[Object], known: Catalogue) -> None:
-        """Mark the jobs whose queue these changed objects may affect. Call this before `known` gets the objects."""
+        """Mark the jobs whose queue may be affected by the changed `objects`.
+
+        Call this before the objects are added to `known`.
+        """
         namespaces = set()
         for obj in objects:
             if (old := known.by_uid.get(obj.metadata.uid)) is None:
@@ -46,7 +50,10 @@ class Moves:
             self.stale.update(key for key, pod in self._samples.items() if pod.metadata.namespace in namespaces)
 
     def note_open_queues(self) -> None:
-        """Note that no queue is restricted any more, so that denied moves take effect."""
+        """Record that no queue is restricted any more.
+
+        Every job's queue is then derived again, so that moves that were denied take effect.
+        """
         self.stale.update(self._samples)
 
     def take_queue(self, key: str, job: JobRecord, members: Mapping[str, TrackedPod], known: Catalogue) -> str | None:

@@ -10,7 +10,10 @@ _SILENT_S = 2 * Pace().silence_s  # by then, a watch without bookmarks has been 
 
 
 class Observed:
-    """Tracks the time up to which one round of watches has certainly observed the cluster, starting from its lists."""
+    """Tracks the time up to which one set of watches (`Watches`) has certainly observed the cluster.
+
+    Tracking starts with the first lists.
+    """
 
     def __init__(self, listed_at: float) -> None:
         self._until = self._asked_at = listed_at

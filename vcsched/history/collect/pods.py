@@ -29,7 +29,9 @@ _ONE_EVICTION_S = 60.0  # pods that ran together and go within this time are one
 
 
 def as_text(text: str) -> str:
-    """Return a text from an object as it is stored: bounded, and without the NUL that PostgreSQL refuses."""
+    """Return a text from an object in the form in which it is stored: limited in length, and without NUL characters,
+    which PostgreSQL refuses.
+    """
     return printable(text[:_LONGEST_TEXT])
 
 
@@ -45,7 +47,7 @@ def _is_on_node(pod: DetailedPod) -> bool:
 def _has_exited(pod: DetailedPod) -> bool:
     """Return whether a kubelet has reported the end of all containers.
 
-    The phase is no proof, as others set it on a lost pod.
+    The phase is no proof, because controllers also set it on a pod whose node is lost.
     """
     statuses = pod.status.container_statuses
     return bool(statuses) and all(each.state.terminated is not None for each in statuses)
@@ -119,14 +121,14 @@ class TrackedPod:
             self._note_failure(run, seconds(crashes[0].finished_at, now), crashes[0].reason, crashes[0].exit_code)
 
     def lose(self, since: float) -> None:
-        """Record the loss of its node as the cause of the pod's end, in place of any other."""
+        """Record that the pod ended because its node was lost at the time `since`. This replaces any other cause."""
         if self.run is not None:
             self.run.cause, self.run.beneficiary, self._disrupted = keys.REASON_NODE_LOST, "", since
 
     def end(self, at: float, reason: str) -> None:
-        """Record that the pod ended at the time `at`, unless it has ended before.
+        """Record that the pod ended at the time `at`, unless an end is already recorded.
 
-        If it is marked as evicted, that is the reason.
+        If the pod is marked as evicted, the eviction overrides any `reason` but Completed.
         """
         run, progress = self.run, self.job.progress
         if run is not None:
@@ -168,9 +170,9 @@ class TrackedPod:
             job.resumed = at
 
     def _measure(self, pod: DetailedPod, known: Catalogue) -> None:
-        """Read the pod's requests and GPUs.
+        """Update the pod's recorded requests and GPUs.
 
-        This repeats until the pod leaves Pending, as its claims may be seen after its bind.
+        This is repeated until the pod leaves Pending, because the pod's claims may arrive after its bind.
         """
         if not (self.request and self._is_measured):
             with suppress(QuantityError):
@@ -183,9 +185,9 @@ class TrackedPod:
                 self._is_measured = pod.status.phase != "Pending"
 
     def _note_stop(self, run: RunRecord, at: float) -> None:
-        """Record that a rule of the queue ends the whole job.
+        """Record that a rule of the queue, such as a time limit, ends the whole job.
 
-        An array that is not a gang loses only this pod's task.
+        In an array that is not a gang, only this pod's task ends.
         """
         if run.task is None or self.job.min_member > 1:
             progress = self.job.progress
@@ -229,7 +231,8 @@ class TrackedPod:
     def _note_failure(self, run: RunRecord, at: float, reason: str, exit_code: int | None) -> None:
         """Record a pod's failure in its job's progress.
 
-        Only the two earliest failures of each kind in the latest attempt are kept, for `failed_first`.
+        Only failures of the latest attempt are kept, for `failed_first`: the two earliest for each combination of
+        reason and exit code.
         """
         progress = self.job.progress
         new = Failure(run.pod, run.started, at, as_text(reason or "Error"), exit_code, run.task)

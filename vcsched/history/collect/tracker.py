@@ -32,8 +32,8 @@ MOST_LABELS = 64
 class Tracker:
     """Keeps the records of jobs and pods in memory, and updates them from watch events.
 
-    It starts from the records that `store.writes.tracked` returns. Jobs are indexed by namespace and `Identity.key`,
-    since an owner that is not watched may be named from any namespace.
+    It starts from the records that `store.writes.tracked` returns. Jobs are indexed by namespace and `Identity.key`.
+    The namespace is needed because a pod in any namespace could name the uid of an owner that is not watched.
     """
 
     def __init__(self, settings: Settings, stored: Batch) -> None:
@@ -104,9 +104,9 @@ class Tracker:
         return self.take([Deleted(type(obj), key_of(obj), obj.metadata.uid) for obj in shelved], now)
 
     def resume(self, stored: Batch, existing: Container[str]) -> None:
-        """Track retired jobs again, from their `stored` records.
+        """Track jobs again that `retire` has dropped, using their `stored` records.
 
-        `existing` has the uids of their objects, which must be passed to `take` next.
+        `existing` has the uids of the jobs' objects. Those objects must be passed to `take` next.
         """
         stored.jobs = {uid: job for uid, job in stored.jobs.items() if job is not None and job.progress.key}
         for job in filter(None, stored.jobs.values()):
@@ -120,7 +120,8 @@ class Tracker:
     def catch_up(self, messages: Sequence[Inbound], now: float, gap: float) -> Batch:
         """Apply complete lists of all kinds after a gap, and return the changed records.
 
-        Objects that the lists lack have ended unobserved. They count as having ended at `gap`, the start of the gap.
+        A tracked object that is missing from the lists has ended while nobody was watching. Its end time is recorded as
+        `gap`, the start of the gap.
         """
         self._known, self._moves = Catalogue(self._settings.gangs_from), Moves()
         listed = {each.obj.metadata.uid for each in messages if type(each) is Upsert}
@@ -159,7 +160,10 @@ class Tracker:
         return batch
 
     def _place(self, pod: DetailedPod, now: float) -> None:
-        """Assign a pod to its job. A waiting pod can move to another job, but not because its owner was deleted."""
+        """Assign a pod to its job.
+
+        A waiting pod can move to another job. It does not move merely because its owner was deleted.
+        """
         uid = pod.metadata.uid
         old = self._pods.get(uid)
         owner = old.job.progress.owner if old is not None else ""
@@ -213,7 +217,7 @@ class Tracker:
                 self._batch.runs[uid] = replace(pod.run, is_tracked=False)
 
     def _job(self, found: identity.Identity, obj: Object, now: float) -> JobRecord:
-        """Return the job of an object, which is created or updated with what the object tells."""
+        """Return the record of the job that an object belongs to. The record is created or updated from the object."""
         key, named = scoped_uid(obj.metadata.namespace, found.key), self._known.by_uid.get(found.key, obj).metadata
         if (job := self._jobs.get(key)) is None:
             # A key that is no object's uid can be used again, by another job.
@@ -246,8 +250,9 @@ class Tracker:
         return f"{found[0].namespace}/{found[0].name}" if found else ""
 
     def _discard_if_unused(self, key: str) -> None:
-        """Delete the record of a job that never started and has no pods, because they turned out to belong to another
-        job.
+        """Delete a job's record if the job never started and has no pods left.
+
+        This happens when its pods turn out to belong to another job.
         """
         if (job := self._jobs.get(key)) is not None and job.started is None and not self._members[key]:
             self._batch.jobs[job.uid] = None
@@ -305,5 +310,8 @@ def _for_each(step: Callable[[Any, float], None], objects: Sequence[Object], now
 
 
 def _snapshot(job: JobRecord) -> JobRecord:
-    """Return a copy for the writing thread. It can share lists and dicts, which are replaced and never changed."""
+    """Return a copy of a job's record for the writing thread.
+
+    The copy may share lists and dicts with the original, because those are replaced rather than changed.
+    """
     return replace(job, progress=copy(job.progress))

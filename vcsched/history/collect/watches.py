@@ -38,10 +38,11 @@ class _PodReflector(Reflector[DetailedPod]):
 
 
 class Watches:
-    """One round of lists and watches of all kinds, which the constructor starts.
+    """One set of lists and watches, covering all kinds. The constructor starts them.
 
     Owners are watched for their states, even if they form no gangs. `is_broken` says that events may have been missed.
-    The caller then starts a new round, because a pod can only be judged with an equally fresh list of its owners.
+    The caller then starts a new set for all kinds, because a pod can be interpreted only with an equally fresh list of
+    its owners.
     """
 
     def __init__(self, client: Client, settings: Settings) -> None:
@@ -73,7 +74,7 @@ class Watches:
         return all(each.synced for each in self._reflectors) and not self._workloads.lagging()
 
     def take_heard(self) -> bool:
-        """Return whether the unbroken watch of pods has brought an event or a bookmark since the last call."""
+        """Return whether the pod watch is unbroken and has delivered an event or a bookmark since the last call."""
         has_heard, self._pods.has_heard = self._pods.has_heard, False
         return has_heard and not self.is_broken
 

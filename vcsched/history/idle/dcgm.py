@@ -21,10 +21,11 @@ _FULL = {_UTILIZATION: 100.0, _ENGINE: 1.0}
 
 
 class Load(NamedTuple):
-    """The load of one pod's GPUs in a period, as far as they have samples.
+    """The load of one pod's GPUs in a period. Only GPUs with samples count.
 
-    `gpus` is their number, and `utilization` their mean from 0 to 1. `is_idle` says that none of them has worked, for
-    this pod or any other.
+    - `gpus`: the number of those GPUs.
+    - `utilization`: their mean utilisation, from 0 to 1.
+    - `is_idle`: none of the GPUs did any work, for this pod or any other.
     """
 
     gpus: int
@@ -89,8 +90,8 @@ def read_loads(address: str, since: float, until: float) -> Loads:
 def _loads(result: list[_Series]) -> Loads:
     """Compute each pod's load from the DCGM series.
 
-    A shared GPU is idle only if all its series are, because the exporter reports 0 for a pod whose processes it cannot
-    see.
+    A shared GPU counts as idle only if all its series show it as idle. The exporter reports 0 for a pod whose processes
+    the exporter cannot see.
     """
     working: set[tuple[str, str]] = set()
     means: dict[tuple[str, str], dict[tuple[str, str, str], float]] = defaultdict(dict)

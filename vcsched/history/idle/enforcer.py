@@ -1,7 +1,9 @@
-"""Warns idle jobs, and has those ended that stay idle. It only marks their pods; the controller `stop` ends them.
+"""Warns jobs whose GPUs are idle, and arranges for jobs that stay idle to be ended.
 
-A warning counts once the API server has taken its event, and only for the notice that it has announced. If a crash
-loses its record, the job is warned again, and ends later.
+This module only marks the pods. The controller `stop` ends them.
+
+A warning counts once the API server has accepted the warning's event, and only for the notice period that the event
+announced. If the record of a warning is lost in a crash, the job is warned again, and ends later.
 """
 
 import logging
@@ -40,7 +42,8 @@ ENDS_PERIOD_S = 3600.0
 class Enforcer:
     """Warns jobs whose GPUs are idle, and marks their pods to be stopped if they stay idle.
 
-    `ends` are the times at which jobs were ended before a restart, which count against `MOST_ENDS`.
+    `ends` has the times at which jobs were ended before this process restarted. Those ends count against the limit
+    `MOST_ENDS`.
     """
 
     def __init__(
@@ -53,7 +56,7 @@ class Enforcer:
         self._clock = clock
 
     async def act(self, units: list[Unit], is_current: Callable[[], bool]) -> None:
-        """Warn or end the idle units that are due, the longest idle first.
+        """Warn or end the idle jobs and array tasks (`units`) that are due, the longest idle first.
 
         Stop as soon as `is_current` returns False.
         """
@@ -87,9 +90,9 @@ class Enforcer:
         self._tracker.touch(unit.job)
 
     async def _end(self, unit: Unit, readings: list[Reading]) -> None:
-        """Mark the pods of an idle unit to be stopped.
+        """Mark the pods of an idle job or array task to be stopped.
 
-        Completing an earlier attempt does not count against `MOST_ENDS`.
+        Finishing an earlier attempt to do so does not count against `MOST_ENDS`.
         """
         now, pods = self._clock(), [pod for pod in unit.pods if _is_to_mark(pod)]
         self._ends = [at for at in self._ends if at > now - ENDS_PERIOD_S]

@@ -1,4 +1,5 @@
-"""Adds the loads of a period to the readings of the running pods, and follows how long each has been idle. No I/O.
+"""Turns the GPU loads of a period into readings, the stored measurements of each running pod. Also tracks how long each
+pod has been idle. No I/O.
 
 A pod's readings never overlap: each begins where the last one ends, or later. So a period that is read again after a
 restart does not count twice.
@@ -47,7 +48,11 @@ class Meter:
                 self.put(_continued(earlier.get(run.uid), step))
 
     def idle_readings(self, unit: Unit) -> list[Reading]:
-        """Return the last reading of each pod with GPUs if the unit was idle in the last period, and otherwise none."""
+        """Return the last reading of each GPU pod of a job or array task, if all those pods were idle in the last
+        period.
+
+        Otherwise return an empty list.
+        """
         found = [self._last.get(run.uid) for run in unit.gpu_runs]
         idle = [each for each in found if each is not None and each.idle_since is not None]
         return idle if len(idle) == len(found) else []
@@ -67,22 +72,28 @@ class Meter:
 
 
 def _load_of(run: RunRecord, loads: Loads, since: float) -> Load | None:
-    """Return a pod's load if it covers all its GPUs, and cannot be that of an earlier pod of the same name."""
+    """Return a pod's GPU load, or None if the load is not reliable.
+
+    The load must cover all the pod's GPUs. The pod must also have started by `since`, or the load could belong to an
+    earlier pod of the same name.
+    """
     load = loads.get((run.namespace, run.pod))
     return load if load is not None and load.gpus >= int(run.gpus) and run.started <= since else None
 
 
 def _started(pod: DetailedPod) -> float:
-    """Return since when a pod has had a running container, after its image pulls and init containers."""
+    """Return the time at which a pod's first container started running, that is after image pulls and init
+    containers.
+    """
     running = (each.state.running for each in pod.status.container_statuses if each.state.running is not None)
     began = min((seconds(each.started_at, inf) for each in running), default=seconds(pod.status.start_time, inf))
     return began if pod.status.phase == "Running" else inf
 
 
 def _continued(last: Reading | None, step: Reading) -> Reading:
-    """Merge `step` into the reading `last`, or return it as a new row.
+    """Merge the new reading `step` into the reading `last`, or return `step` as a new row.
 
-    An idle period continues only if there is no gap between them.
+    An idle period continues only if there is no gap between the two readings.
     """
     if last is None or last.until != step.since:
         return step

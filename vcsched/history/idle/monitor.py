@@ -26,10 +26,11 @@ _CURRENT_STEPS = 2
 
 
 class Monitor:
-    """Reads the load of GPUs from Prometheus each minute, records it, and has idle jobs warned or ended.
+    """Fetches the load of GPUs from Prometheus each minute, records the load, and has idle jobs warned or ended.
 
-    `stored` is what `store.readings.latest` returns. `is_recording` says whether the tracker follows the cluster and
-    the database accepts changes. `write` queues changes for the database.
+    - `stored`: the result of `store.readings.latest`.
+    - `is_recording`: says whether the tracker is following the cluster and the database accepts changes.
+    - `write`: queues changes for the database.
     """
 
     def __init__(

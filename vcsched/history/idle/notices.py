@@ -14,9 +14,10 @@ from vcsched.kube.write.events import event_body
 
 
 def warning(unit: Unit, idle_since: float, ends: float | None) -> str:
-    """Return the warning for an idle unit that will be ended at `ends`, or never if that is None.
+    """Return the warning text for an idle job or array task.
 
-    Its times are absolute, so that it stays true.
+    `ends` is the time at which the job will be ended, or None for never. The text uses absolute times, so that it stays
+    true.
     """
     said = f"{_gpus(unit)} have been idle since {_moment(idle_since)}"
     if ends is None:
@@ -25,7 +26,7 @@ def warning(unit: Unit, idle_since: float, ends: float | None) -> str:
 
 
 def ending(unit: Unit, idle_s: float) -> str:
-    """Return why a unit is ended."""
+    """Return the sentence that says why an idle job or array task is ended."""
     return f"ended by queue {unit.job.queue}, because {_gpus(unit)} were idle for {length(idle_s)}"
 
 
@@ -38,7 +39,7 @@ async def send_event(client: Client, known: Catalogue, unit: Unit, reason: str, 
 
 
 def _reference(known: Catalogue, unit: Unit) -> Reference:
-    """Return the object that a job is named after, or else one of its pods."""
+    """Return a reference to the object that a job is named after, or else to one of the job's pods."""
     pod, uid = unit.pods[0].metadata, unit.job.progress.key
     obj = known.by_uid.get(uid)
     if isinstance(obj, Workload):

@@ -1,4 +1,6 @@
-"""What the queues say about idle jobs: their times, the exempt kinds of work, and the pause of evictions."""
+"""The queues' settings for idle jobs: the idle times, which kinds of work are exempt, and whether evictions are
+paused.
+"""
 
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.idle.units import Unit

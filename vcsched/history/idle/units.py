@@ -1,4 +1,7 @@
-"""The pods that are idle only together: those of a job, or of one task of an array that is no gang."""
+"""Groups pods into units. A unit counts as idle only if all its GPUs are idle.
+
+A unit is a whole job, or one task of an array that is not a gang.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -10,9 +13,10 @@ from vcsched.history.records import JobRecord, RunRecord
 
 
 class Unit(NamedTuple):
-    """The running pods that count as idle only together: those of a job, or of one task of an array.
+    """A group of running pods that is judged idle or busy as a whole: a job, or one task of an array.
 
-    `pods` includes those without GPUs. `task` is the number in an array, or None.
+    - `pods`: all pods, including those without GPUs.
+    - `task`: the task number in an array, or None.
     """
 
     job: JobRecord

@@ -1,4 +1,7 @@
-"""The failed tasks of arrays. They follow from the runs, since a job's record has only its latest failures."""
+"""Finds the failed tasks of arrays.
+
+They are derived from the records of the pods, since a job's own record has only the latest failures.
+"""
 
 from typing import Any
 
@@ -20,9 +23,9 @@ def failed_tasks(query: Query, job: JobRecord) -> list[int]:
 
 
 def blame_lowest_tasks(query: Query, records: list[JobRecord]) -> list[JobRecord]:
-    """Return `records`, with the cause of each failed array set to the last failure of its lowest failed task.
+    """Return `records`, with a changed cause for each failed array.
 
-    `logs` names that task too.
+    The cause becomes the last failure of the array's lowest-numbered failed task. `vcsched logs` names the same task.
     """
     if not (uids := [job.uid for job in records if _blames_task(job)]):
         return records

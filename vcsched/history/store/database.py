@@ -99,10 +99,11 @@ def _set_up_sqlite(connection: sqlite3.Connection, _: object) -> None:
 
 
 def migrate(engine: Engine, *, has_readings: bool = False) -> None:
-    """Create or upgrade the schema in one transaction. Raises `UnusableDatabaseError` for a newer one.
+    """Create or upgrade the schema in one transaction. Raises `UnusableDatabaseError` if the database has a newer
+    schema.
 
-    A database that gets no readings of GPUs is marked as format 1, so that a rollback keeps it. Releases that know
-    only that format ignore the table of readings.
+    Without `has_readings`, no GPU measurements are stored, and the database is marked as format 1. An older release can
+    then still use the database after a rollback. Releases that know only format 1 ignore the table of measurements.
     """
     with engine.begin() as connection:
         context = MigrationContext.configure(connection)

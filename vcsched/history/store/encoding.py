@@ -1,7 +1,7 @@
-"""Lets a PostgreSQL database that is not UTF8 take any text. The server refuses a whole statement for one character
-that it cannot convert, so such characters are escaped, alike in what is written and in what is searched for.
+"""Lets a PostgreSQL database that is not UTF8 take any text.
 
-JSON is written as ASCII, and needs nothing.
+The server refuses a whole statement if it cannot convert one character. So such characters are escaped, in the same way
+for stored texts and for search terms. JSON is written as ASCII, and needs no escaping.
 """
 
 import codecs
@@ -30,7 +30,7 @@ def escape_where_needed(engine: Engine) -> None:
 
 
 def _codec_of(encoding: str) -> str:
-    """Return a codec of which the database can hold every character."""
+    """Return a Python codec that encodes only characters that the database can store."""
     if encoding == "SQL_ASCII":  # it stores any bytes
         return "utf-8"
     if encoding.startswith("EUC"):  # Python's tables may differ from the server's

@@ -1,4 +1,4 @@
-"""Pages of jobs, to list and to export. A page costs a range of an index, however many jobs are stored."""
+"""Pages of jobs, to list and to export. A page needs only one index range scan, however many jobs are stored."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -56,7 +56,7 @@ def with_sums(query: Query, records: Sequence[JobRecord]) -> list[Job]:
 
 
 def fields_for(answer: type[msgspec.Struct], record: object) -> dict[str, Any]:
-    """Return the fields that a record or row has in common with a part of an answer."""
+    """Return the fields of a record or row that the struct type `answer` has too."""
     fields = {name: getattr(record, name) for name in answer.__struct_fields__ if hasattr(record, name)}
     return fields | {"ended": None} if fields.get("ended") == OPEN else fields
 

@@ -1,4 +1,4 @@
-"""When the end of a pod follows from the disruption of another pod of its gang."""
+"""Decides whether a pod failed because another pod of its gang was disrupted."""
 
 from vcsched.history.answers import Entry, Run
 from vcsched.kube.keys import REASON_NODE_LOST, REASON_NODE_NOT_READY

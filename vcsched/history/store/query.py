@@ -32,8 +32,9 @@ class QueryError(Exception):
 class Query:
     """One question to the history's database, with its parameters and the caller's permissions.
 
-    `visible` has the namespaces that the caller may see, or is None for all. `open_gap` is the cause of a gap that has
-    lasted since the last write, or "". `is_temporary` says that the database is on temporary storage.
+    - `visible`: the namespaces that the caller may see, or None for all.
+    - `open_gap`: the cause of a gap in the records that has lasted since the last write, or "".
+    - `is_temporary`: the database is on temporary storage.
     """
 
     def __init__(

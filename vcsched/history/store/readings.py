@@ -1,4 +1,6 @@
-"""Sums of the readings of GPUs, and what the monitor needs of them after a restart."""
+"""Queries on the stored GPU measurements (readings): sums for answers, and the state that the monitor needs after a
+restart.
+"""
 
 from typing import Any
 
@@ -14,8 +16,9 @@ _WARNING_S = 600.0  # the warning of a job without a reading for so long is not 
 
 
 def latest(engine: Engine, since: float) -> tuple[list[Reading], list[float]]:
-    """Return the readings that end after `since`, oldest first, and the times at which idle jobs among them
-    were ended.
+    """Return the GPU readings that end after `since`, oldest first.
+
+    Also return the times at which those readings show that an idle job was ended.
     """
     statement = select(readings, runs.c.job, runs.c.task).join_from(readings, runs, readings.c.run == runs.c.uid)
     with engine.connect() as db:
@@ -27,7 +30,7 @@ def latest(engine: Engine, since: float) -> tuple[list[Reading], list[float]]:
 def load_sums(gpus: ColumnElement[float], since: float = 0.0, until: float = OPEN) -> list[ColumnElement[Any]]:
     """Return SQL sums of the measured, busy and idle GPU-hours in a period.
 
-    A reading that overlaps it partly counts in proportion.
+    A reading that lies only partly within the period counts in proportion.
     """
     row = readings.c
     seconds = case((row.until > until, until), else_=row.until) - case((row.since < since, since), else_=row.since)

@@ -1,4 +1,7 @@
-"""The result of an owner whose own state is not recorded. It follows from the jobs and pods of all its steps."""
+"""Computes the result of a workflow, or of another owner whose own state is not recorded.
+
+The result is derived from the jobs and pods of all the owner's steps.
+"""
 
 import msgspec
 from msgspec.structs import replace

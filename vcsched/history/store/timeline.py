@@ -84,7 +84,7 @@ def _with_failures(entry: Entry, first: list[Exit], text: str) -> Entry:
 def _order(entry: Entry) -> tuple[float, bool]:
     """Return the sort key of a timeline entry.
 
-    The loss of a node's pods has the time of the outage, and sorts after that.
+    A node outage and the resulting loss of pods have the same time. The loss sorts after the outage.
     """
     return entry.at, entry.reason == REASON_NODE_LOST
 
@@ -103,7 +103,8 @@ def _find(query: Query) -> JobRecord:
 
 
 def _attempts(by_start: list[Run], job: JobRecord, events: list[Entry]) -> Iterator[Entry]:
-    """Yield a timeline entry for each set of pods that started together, and one for its first failure.
+    """Yield a timeline entry for each set of pods that started together, and another entry for the first failure in
+    that set.
 
     The final failure of a failed job is left out, because the job's last entry reports it.
     """

@@ -1,4 +1,7 @@
-"""Sums over a period. They are computed from the runs for each question, so no counter can count twice."""
+"""Computes usage over a period.
+
+The sums are computed from the records of pods for each question, so nothing can be counted twice.
+"""
 
 from collections.abc import Sequence
 from math import ceil
@@ -101,7 +104,10 @@ def _has_types(query: Query) -> bool:
 
 
 def _joined_key(by: list[str]) -> ColumnElement[str]:
-    """Return one text with the values of all groupings. Only the last may contain `_BETWEEN`."""
+    """Return an SQL expression that joins the values of all groupings into one text, separated by `_BETWEEN`.
+
+    The separator is escaped in every value but the last.
+    """
     *others, key = map(_key, by)
     for other in reversed(others):
         key = func.replace(other, _BETWEEN, printable(_BETWEEN), type_=Text).concat(_BETWEEN).concat(key)
@@ -137,7 +143,10 @@ def _waits(query: Query, key: ColumnElement[str], spans: Subquery | None) -> Exe
 
 
 def _spans(query: Query, key: ColumnElement[str], since: float, until: float) -> Subquery:
-    """Select the runs of the period, with their times clipped to it and counted from its start."""
+    """Select the pod runs that overlap the period.
+
+    Their times are clipped to the period, and counted from the period's start.
+    """
     clipped = [
         (case((time < since, since), (time > until, until), else_=time) - since).label(time.name)
         for time in (runs.c.started, runs.c.ended, runs.c.lost_since)
@@ -165,9 +174,11 @@ def _hours(spans: Subquery) -> Executable:
 
 
 def _hardware(spans: Subquery, since: float) -> Executable:
-    """Select the GPU- and CPU-hours lost to hardware, and those of them that no eviction accounts for.
+    """Select the GPU-hours and CPU-hours that were lost to hardware failures.
 
-    Peers are matched here and not when they end, because they can be gone before the node is known to be dead.
+    Also select how many of those hours are not already counted as lost to evictions. The other pods of an affected gang
+    lose their work too. Those pods are identified here rather than when they end, because they can be gone before the
+    node is known to be dead.
     """
     lost, peer, job = runs.alias("lost"), runs.alias("peer"), jobs.alias("gang")
     ended_with_it = peer.c.ended.between(lost.c.evicted - PEERS_BEFORE_S, lost.c.ended + PEERS_AFTER_S)
@@ -205,7 +216,10 @@ def _evictions(spans: Subquery, since: float, until: float) -> Executable:
 
 
 def _by_buckets(spans: Subquery, step: float) -> Executable:
-    """Select the sums that `_share` needs, of GPUs and of CPUs, for the runs with the same first and last bucket."""
+    """Select the sums that `_share` needs, for GPUs and for CPUs.
+
+    Pod runs are grouped by the time bucket in which they start and the bucket in which they end.
+    """
     first, last = func.floor(spans.c.started / step).label("first"), func.floor(spans.c.ended / step).label("last")
     span = select(spans, first, last).subquery().c
     sums = [func.sum(amount * time) for amount in (span.gpus, span.cpus) for time in (1, span.started, span.ended)]
@@ -213,9 +227,10 @@ def _by_buckets(spans: Subquery, step: float) -> Executable:
 
 
 def _share(sums: Sequence[float], number: int, first: float, last: float, step: float) -> float:
-    """Return the resource-hours in bucket `number` of the runs that start in bucket `first` and end in `last`.
+    """Return how many resource-hours of a group of pod runs fall into the time bucket `number`.
 
-    `sums` has the runs' total amount, and the sums of their starts and of their ends, each weighted by the amount.
+    All runs of the group start in the bucket `first` and end in the bucket `last`. `sums` has three sums over the runs:
+    amount, amount times start, and amount times end.
     """
     amount, starts, ends = sums
     begin = starts if number == first else amount * number * step

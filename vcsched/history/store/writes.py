@@ -65,7 +65,11 @@ def tracked(engine: Engine) -> Batch:
 
 
 def of_objects(engine: Engine, uids: Sequence[str]) -> Batch:
-    """Return the stored records for some uids: the runs of pods, their jobs, and the jobs named after other objects."""
+    """Return the stored records for some uids.
+
+    For a pod's uid, these are the records of the pod's run and of the pod's job. For any other uid, it is the record of
+    the job that is named after that object.
+    """
     with engine.connect() as db:
         found = _by_uid(db, runs, RunRecord, uids)
         return Batch(jobs=_by_uid(db, jobs, JobRecord, [*{*uids, *(run.job for run in found.values())}]), runs=found)

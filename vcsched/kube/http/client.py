@@ -33,8 +33,10 @@ Params = Mapping[str, str | int]
 
 
 class Client:
-    """An HTTP client for one API server. Requests raise `ApiError` on failure, and `FencedError` once the fence is
-    shut.
+    """An HTTP client for one API server.
+
+    Requests raise `ApiError` on failure. They raise `FencedError` once requests are blocked, as after the loss of the
+    lease.
     """
 
     def __init__(
@@ -152,8 +154,8 @@ class Client:
 
         Raises `ApiError` with status 0 when the stream is cut, stays silent for `silence_s` or lasts longer than
         `total_s`; 0 is no limit. An unfinished last line is dropped, since the event is sent again after resuming. With
-        `is_log`, that line is yielded, and so is each update of a progress bar, prefixed with the timestamp of its
-        line.
+        `is_log`, an unfinished last line is yielded too. Each update of a progress bar is then yielded as well,
+        prefixed with the timestamp of its line.
         """
         self.fence.check()
         await self._bucket(path).take()

@@ -27,10 +27,13 @@ PLUGIN_S = 60.0
 
 @dataclass(frozen=True)
 class Credential:
-    """A credential for the API server. `header` is the value of the Authorization header; certificate and key are PEM.
+    """A credential for the API server.
 
-    `files` are the paths of certificate and key if both came from files. `good_until` is the unix time after which the
-    credential is to be fetched again: 0 for what is cheap to read, such as a token file.
+    - `header`: the value of the Authorization header.
+    - `certificate`, `key`: the client certificate and its key, as PEM.
+    - `files`: the paths of the certificate and the key, if both came from files.
+    - `good_until`: the unix time after which the credential must be fetched again. It is 0 for a credential that is
+      cheap to fetch, such as a token file.
     """
 
     header: str = field(default="", repr=False)
@@ -53,7 +56,10 @@ class _ExecCredential(msgspec.Struct, rename="camel"):
 
 
 def fetch(user: User, cluster: Cluster) -> Credential:
-    """Read or obtain the user's credential. As in client-go, a static one wins over a plugin. Raises `LoginError`."""
+    """Read or obtain the user's credential.
+
+    As in client-go, a static credential takes precedence over an exec plugin. Raises `LoginError`.
+    """
     certificate = read_bytes(user.client_certificate) if user.client_certificate else user.client_certificate_data
     key = read_bytes(user.client_key) if user.client_key else user.client_key_data
     files = (user.client_certificate, user.client_key) if user.client_certificate and user.client_key else None
@@ -66,7 +72,10 @@ def fetch(user: User, cluster: Cluster) -> Credential:
 
 
 def header_value(what: str, value: str) -> str:
-    """Return `value` if it is safe in an HTTP header. Otherwise raise `LoginError`, naming it as `what`."""
+    """Return `value` if it is safe in an HTTP header.
+
+    Otherwise raise `LoginError`, whose message calls the value `what`.
+    """
     if not value.isprintable():
         raise LoginError(f"{what} contains a line break or another control character")
     return value

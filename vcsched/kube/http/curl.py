@@ -3,11 +3,11 @@
 A request takes a third of the CPU time that it takes with aiohttp. Watches still use aiohttp, since they are few and
 long.
 
-While requests are in flight, libcurl is polled in steps, in which it processes whatever has arrived. The first step
-comes after a millisecond, and later ones after a tenth of the time for which nothing has arrived. New requests are sent
-in the same pass of the loop. A step reads at most 160 kB of one response; if more is waiting, as with a list, the next
-step follows at once. Callbacks for each socket and timer would take a third longer than polling, and many responses are
-handled in batches anyway.
+While requests are in flight, libcurl is polled. In each polling step, libcurl processes the data that has arrived. The
+first step comes after a millisecond. Later pauses are a tenth of the time since data last arrived. New requests are
+sent in the same pass of the loop. A step reads at most 160 kB of one response; if more is waiting, as with a list, the
+next step follows at once. Callbacks for each socket and timer would take a third longer than polling, and many
+responses are handled in batches anyway.
 
 A handle serves one request at a time and is reused with its connection. In our measurements, an API server accepted a
 tenth more writes per second over HTTP/1.1 than over HTTP/2, for the same client CPU time.
@@ -58,8 +58,9 @@ class Curl:
         self._ends: dict[pycurl.Curl, asyncio.Future[int]] = {}  # handle -> 0, or libcurl's error
 
     async def send(self, method: str, url: str, body: bytes | None, headers: list[str], timeout_s: float) -> Answer:
-        """Send one request and return the response. Raises `ApiError` with status 0 if no response came, and
-        `FencedError` if the fence is shut.
+        """Send one request and return the response.
+
+        Raises `ApiError` with status 0 if no response came, and `FencedError` if requests are blocked (see `Fence`).
         """
         tls = self._login.tls
         if tls is not self._tls:  # libcurl reuses no connection that was made with another certificate

@@ -1,4 +1,7 @@
-"""The proxy and the trusted authorities of a libcurl handle. libcurl's own defaults differ from Go's in both."""
+"""Sets the proxy and the trusted certificate authorities of a libcurl handle.
+
+For both settings, libcurl's defaults differ from Go's.
+"""
 
 import ssl
 
@@ -12,8 +15,11 @@ def set_proxy(handle: pycurl.Curl, proxy: str | None) -> None:
 
 
 def set_trust(handle: pycurl.Curl, verify: bool, authority: bytes | None = None) -> None:
-    """Trust only `authority`, or else the system's, which `SSL_CERT_FILE` and `SSL_CERT_DIR` can name. This holds for
-    the server and for an https proxy."""
+    """Set which certificate authorities a handle trusts, for the server and for an https proxy.
+
+    If `authority` is given, trust only those PEM certificates. Otherwise trust the system's authorities, which
+    `SSL_CERT_FILE` and `SSL_CERT_DIR` can override.
+    """
     system = ssl.get_default_verify_paths()
     for prefix in ("", "PROXY_"):
         blob, file, folder, peer, host = (

@@ -14,9 +14,10 @@ _BY_AUTHORIZER = re.compile(r'User ".*" cannot \w+ resource')
 class ApiError(Exception):
     """Raised when the API server refuses a request or does not answer.
 
-    `status` is the HTTP status, or 0 without a response. `reason` is the API's machine-readable reason, such as
-    "NotFound" or "Expired". `retry_after_s` is the server's Retry-After, capped at `LONGEST_WAIT_S`, or 0. `sent` is
-    False if the request certainly did not reach the server.
+    - `status`: the HTTP status, or 0 without a response.
+    - `reason`: the API's machine-readable reason, such as "NotFound" or "Expired".
+    - `retry_after_s`: the server's Retry-After, capped at `LONGEST_WAIT_S`, or 0.
+    - `sent`: False if the request certainly did not reach the server.
     """
 
     def __init__(self, status: int, reason: str, message: str, retry_after_s: float = 0.0, sent: bool = True) -> None:

@@ -1,8 +1,8 @@
-"""The fence: one switch through which every request passes, so that a lost lease stops them all at once.
+"""The fence: a check that every API request must pass, so that all requests can be stopped at once.
 
-A replica that lost its lease must not write any more, since another one may be active. The fence is shut by `shut`,
-and automatically when the lease was not renewed in time (`valid_until`). A process that was stopped for a minute
-therefore finds it shut when it continues.
+A replica that has lost its lease must not write any more, since another replica may be active. The fence is *shut*,
+that is it blocks requests, after a call of `shut`. It also shuts by itself when the lease was not renewed in time
+(`valid_until`). So a process that was suspended for a minute sends nothing when it continues.
 """
 
 import math
@@ -13,8 +13,9 @@ from vcsched.kube.http.errors import FencedError
 
 
 class Fence:
-    """A switch that blocks all API requests once it is shut, or once `valid_until` has passed. After `shut`, which any
-    thread may call, it never opens again.
+    """A switch that blocks all API requests once `shut` is called or `valid_until` has passed.
+
+    Any thread may call `shut`. After that call, requests stay blocked for good.
     """
 
     def __init__(self) -> None:
@@ -27,7 +28,7 @@ class Fence:
         return bool(self._shut) or time.monotonic() > self.valid_until
 
     def check(self) -> None:
-        """Raise `FencedError` if the fence is shut, so that no request may be sent."""
+        """Raise `FencedError` if API requests are blocked. Call this before sending a request."""
         if self._shut:
             raise FencedError(self._shut)
         if time.monotonic() > self.valid_until:

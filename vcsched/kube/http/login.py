@@ -36,12 +36,14 @@ SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 @dataclass
 class Login:
-    """The address of an API server, and the credential and TLS settings with which to connect to it.
+    """The address of an API server, and the credential and TLS settings for connecting to that server.
 
-    `server` has no trailing slash. `authority` has the trusted certificates as PEM, empty for the system's.
-    `server_name` replaces the host name in certificate checks. `tls` is an `ssl` context with the trusted CA and the
-    client certificate, or None without TLS. It is replaced when either changes, which makes libcurl and aiohttp
-    reconnect. `authority_file` is where `authority` came from, if from a file.
+    - `server`: the URL, without a trailing slash.
+    - `authority`: the trusted CA certificates as PEM. If it is empty, the system's are trusted.
+    - `authority_file`: the file that `authority` came from, if any.
+    - `server_name`: replaces the host name in certificate checks.
+    - `tls`: an `ssl` context with the trusted CA and the client certificate, or None without TLS. The context is
+      replaced when the CA or the certificate changes, which makes libcurl and aiohttp reconnect.
     """
 
     server: str
@@ -86,8 +88,10 @@ class Login:
 
     @property
     def connect_to(self) -> str:
-        """The value for libcurl's CONNECT_TO option, which routes the host in `url` to the real server if `server_name`
-        is set; otherwise "".
+        """The value for libcurl's CONNECT_TO option, or "" if `server_name` is not set.
+
+        With `server_name`, `url` names that host instead of the real server. The option makes libcurl connect to the
+        real server anyway.
         """
         if not self.server_name:
             return ""
@@ -96,7 +100,7 @@ class Login:
 
     @property
     def url(self) -> str:
-        """The server URL to give to libcurl. If `server_name` is set, it replaces the host."""
+        """The server URL to give to libcurl. If `server_name` is set, the URL has that name as its host."""
         if not self.server_name:
             return self.server
         url = urlsplit(self.server)

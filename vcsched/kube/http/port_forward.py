@@ -22,7 +22,10 @@ _DATA, _ERROR = b"\0", b"\1"
 
 @contextmanager
 def port_forward(login: Login, namespace: str, pod: str, port: int, timeout_s: float) -> Iterator[ForwardedSocket]:
-    """Connect to a pod. Failures, also those of reads and writes in the block, are raised as `OSError`."""
+    """Open a connection to a port of a pod, for use in a `with` block.
+
+    Any failure is raised as `OSError`, including a failure to read or write inside the block.
+    """
     url = f"ws{login.server.removeprefix('http')}/api/v1/namespaces/{namespace}/pods/{pod}/portforward?ports={port}"
     try:
         connection = websocket.create_connection(

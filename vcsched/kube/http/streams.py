@@ -47,7 +47,10 @@ class Streams:
 
     @asynccontextmanager
     async def get(self, target: str, total_s: float, silence_s: float) -> AsyncIterator[aiohttp.ClientResponse]:
-        """Yield the answer for a path and query. Raises `ApiError` with status 0, also for reads in the block."""
+        """Send a GET request for `target`, a path with its query, and yield the response.
+
+        A connection failure raises `ApiError` with status 0, also while the response is read inside the `with` block.
+        """
         path = target.partition("?")[0]
         timeout = aiohttp.ClientTimeout(total=total_s or None, sock_connect=10, sock_read=silence_s or None)
         try:
@@ -82,8 +85,9 @@ def _enable_keepalive(answer: aiohttp.ClientResponse) -> None:
 
 
 def _gated(fence: Fence) -> type[aiohttp.ClientRequest]:
-    """Return a request class that checks the fence again just before sending, because connecting may have taken
-    long.
+    """Return an aiohttp request class that calls `fence.check()` just before sending.
+
+    Connecting can take long, and requests may have been blocked meanwhile, for example because the lease was lost.
     """
 
     class Gated(aiohttp.ClientRequest):

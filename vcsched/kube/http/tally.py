@@ -9,9 +9,11 @@ FAILED = "<error>"
 
 
 class Figures(NamedTuple):
-    """Counters of API requests, as plain values. `took` has a latency histogram for each method: one count, not
-    cumulative, for each bound in `bounds_s`, and a last one for slower requests. `seconds` has the total latency by
-    method.
+    """Counters of API requests, as plain values.
+
+    - `took`: a latency histogram for each HTTP method. A histogram has one count for each bound in `bounds_s`, and a
+      last count for slower requests. The counts are not cumulative.
+    - `seconds`: the total latency by method.
     """
 
     host: str
@@ -39,7 +41,10 @@ class Tally:
         total[method] += seconds
 
     def add_failed_write(self, write: str, code: int) -> int:
-        """Count a write that was given up; returns how many of this type and code there were."""
+        """Count a write that was given up.
+
+        Return how many writes of this type have been given up with this status code.
+        """
         failed, key = self.figures.failed_writes, (write, str(code) if code else FAILED)
         failed[key] = failed.get(key, 0) + 1
         return failed[key]

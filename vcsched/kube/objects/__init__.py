@@ -1,7 +1,7 @@
-"""The Kubernetes objects that the scheduler reads, as typed structs with their read fields only.
+"""The Kubernetes objects that the scheduler reads, as typed structs with only the fields that it uses.
 
-Decoding a pod this way costs a fifth of decoding it to dicts and a seventieth of the official client's
-models (docs/design.md#watches). `KINDS` tells where each kind lives in the API; `decode` reads one; `key_of` names one.
+Decoding a pod this way costs a fifth of decoding it to dicts and a seventieth of the official client's models
+(docs/design.md#watches). `KINDS` tells where each kind lives in the API; `decode` reads one; `key_of` names one.
 """
 
 from vcsched.kube.objects.affinity import (

@@ -1,8 +1,8 @@
 """The shape all wire structs share, the metadata of objects, and label selectors.
 
-A wire struct names only what the scheduler reads; everything else in an object is skipped by the decoder.
-Structs are frozen: the I/O side keeps the last one it passed on, to tell a real change from a heartbeat,
-and the session side keeps it too, so neither may change it (use `msgspec.structs.replace`).
+A wire struct names only what the scheduler reads; everything else in an object is skipped by the decoder. Structs are
+frozen, because the I/O side and the session side both keep the same struct. The I/O side needs it to tell a real change
+from a heartbeat. Use `msgspec.structs.replace` to get a changed copy.
 
 Names are the snake_case of the API's names, with two abbreviations: `required` and `preferred` stand for
 `requiredDuringSchedulingIgnoredDuringExecution` and `preferred…`.
@@ -44,7 +44,7 @@ class OwnerReference(Wire, frozen=True, kw_only=True):
 
 
 class Meta(Wire, frozen=True, kw_only=True):
-    """What is read of the metadata of every object."""
+    """The metadata fields that the scheduler uses for every kind of object."""
 
     name: str = ""
     namespace: str = ""

@@ -11,8 +11,11 @@ class Intent(Wire, frozen=True, kw_only=True):
 
 
 class Intents(Wire, frozen=True, kw_only=True):
-    """The bind intents that shards have announced on a node. `version` is the format's version, `serial` counts the
-    writes, and `pods` has the intents by pod uid.
+    """The bind intents that shards have announced on a node.
+
+    - `version`: the version of the format.
+    - `serial`: the number of writes so far.
+    - `pods`: the intents by pod uid.
     """
 
     version: int

@@ -177,7 +177,10 @@ class CapacityRequirements(_Complete, frozen=True, kw_only=True):
 
 
 class ExactRequest(_Complete, frozen=True, kw_only=True):
-    """The `exactly` of a request, or one entry of its `firstAvailable`, which has a name."""
+    """A device request of a claim: either the `exactly` field of a request, or one entry of `firstAvailable`.
+
+    Only an entry of `firstAvailable` has a name.
+    """
 
     name: str = ""
     device_class_name: str = ""

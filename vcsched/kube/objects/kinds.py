@@ -73,8 +73,9 @@ class Resource(NamedTuple):
         return f"{said}: its CustomResourceDefinition is missing (kubectl apply -k deploy/first)" if is_ours else said
 
     def path(self, namespace: str = "", name: str = "", subresource: str = "") -> str:
-        """Return the resource's URL path. Without a namespace it is cluster-wide, and without a name it is that of the
-        collection.
+        """Return the resource's URL path.
+
+        Without `namespace`, the path is cluster-wide. Without `name`, the path is that of the collection.
         """
         root = f"/apis/{self.group}/{self.version}" if self.group else f"/api/{self.version}"
         scope = f"/namespaces/{namespace}" if namespace and self.namespaced else ""
@@ -137,8 +138,8 @@ OLDER_VERSIONS: dict[type[Object], tuple[str, ...]] = {DeviceTaintRule: ("v1beta
 def must_keep_whole(obj: Object) -> bool:
     """Return whether the I/O side must keep the whole object, because a write may need its last state.
 
-    To save memory, it keeps only a fingerprint of bound pods, completed PodGroups, and kinds that can be as numerous as
-    pods, such as volumes and claims.
+    To save memory, only a fingerprint is kept of bound pods, of completed PodGroups, and of kinds that can be as
+    numerous as pods, such as volumes and claims.
     """
     if isinstance(obj, Pod):
         return not obj.spec.node_name

@@ -13,7 +13,7 @@ DEFAULT_GRACE_S = 30
 
 
 class Present(Wire, frozen=True, kw_only=True):
-    """Something of which only the presence is read."""
+    """A field for which the scheduler only checks whether it is present."""
 
 
 class ContainerPort(Wire, frozen=True, kw_only=True):

@@ -33,8 +33,10 @@ class SubGroupPolicy(Wire, frozen=True, kw_only=True):
 
 
 class GroupAffinityTerm(Wire, frozen=True, kw_only=True):
-    """A term of anti-affinity between PodGroups: it selects other PodGroups, and names the tier whose domains are
-    compared. Without namespaces it applies to the PodGroup's own namespace.
+    """A term of anti-affinity between PodGroups.
+
+    The term selects other PodGroups, and names the topology tier whose domains are compared. A term without namespaces
+    applies to the PodGroup's own namespace.
     """
 
     pod_group_selector: LabelSelector | None = None

@@ -1,7 +1,7 @@
 """Claims, volumes and what is known of their storage.
 
-A large cluster has as many of these as pods, so metadata have only the fields that are read: annotations are fields of
-a struct, and no dictionary is made for an object.
+A large cluster has as many claims and volumes as pods. To save memory, their metadata has only the fields that the
+scheduler uses. Annotations are fields of a struct rather than a dictionary.
 """
 
 import msgspec

@@ -1,7 +1,7 @@
-"""Lets a claim with fields of a later Kubernetes be read, and records their paths in it.
+"""Decodes a ResourceClaim that has fields of a later Kubernetes version, and records the paths of those unknown fields.
 
-Such a claim must not be allocated as if the fields were absent. It cannot be dropped either: another scheduler may have
-allocated it, and its devices are then in use.
+Such a claim must not be allocated as if the fields were absent. The claim cannot be dropped either: another scheduler
+may have allocated it, so that its devices are in use.
 """
 
 from collections.abc import Iterator
@@ -23,7 +23,10 @@ _type_info = cache(inspect.type_info)
 
 
 def set_aside_unknown_fields(kind: type, obj: Any) -> None:
-    """Replace the unknown fields in the spec of a claim or template, given as plain values, by their paths."""
+    """Remove the unknown fields from the spec of a ResourceClaim or ResourceClaimTemplate, in place.
+
+    `obj` is the decoded JSON. The paths of the removed fields are stored in `devices.unknownFields`.
+    """
     if kind is DeviceClass and isinstance(obj, dict):  # it shares structs with claims, and is read without such fields
         list(_remove_unknown(obj.get("spec"), _type_info(DeviceClassSpec), "spec"))
     if kind not in _PATHS:

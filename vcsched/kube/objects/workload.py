@@ -1,7 +1,8 @@
-"""The normal form of everything that a gang is derived from: owners of pods, and groups of other APIs (spec 10).
+"""`Workload`, the common form of all objects from which a gang is derived (spec 10).
 
-No API serves this kind. `kube.workloads` makes it from the objects of many kinds, so that the session thread keeps a
-few numbers of each and only the templates of pods that come late.
+Those objects are owners of pods, and pod groups of APIs other than Volcano's. No API serves `Workload` itself:
+`kube.workloads` builds it from objects of many kinds. So the session thread keeps only a few numbers per object, plus
+the templates of pods that an operator creates later.
 """
 
 from vcsched.kube.objects.base import Object, Quantities, Wire
@@ -9,8 +10,9 @@ from vcsched.kube.objects.pod import PodCondition
 
 
 class TemplateTraits(Wire, frozen=True, kw_only=True):
-    """The parts of a pod template that admission may add to. Comparing them with a real pod shows what admission has
-    added.
+    """The fields of a pod template that the API server's admission may add to.
+
+    Comparing these fields with a real pod shows what was added.
     """
 
     containers: tuple[str, ...] = ()  # names, also of init containers
@@ -22,16 +24,16 @@ class TemplateTraits(Wire, frozen=True, kw_only=True):
 class Role(Wire, frozen=True, kw_only=True):
     """One role of a workload: the pods that are created from one template.
 
-    A deferred role gets its pods only when other pods run, or when the roles in `after` have completed. `later`
-    replaces `minimum` once the role has started. The operator creates no further pod while `most_pending` are pending;
-    0 means no limit.
-
-    A replica, such as a Job of a JobSet or the hosts of one Ray worker, has `replica_size` pods. If `exclusive` names a
-    node label, each replica has one domain of that label to itself, and gets its other pods when the first has a node.
-    `finished` counts the pods of completed replicas.
-
-    `template` is the pod template as JSON, kept only for a role with pods that are created late; `flaw` says why such a
-    role has no template. All roles of a gang with stages have `traits`.
+    - `is_deferred`: the role gets its pods only when other pods run, or when the roles in `after` have completed.
+    - `later`: replaces `minimum` once the role has started.
+    - `most_pending`: the operator creates no further pod while this many are pending. 0 means no limit.
+    - `replica_size`: the number of pods in one replica, such as one Job of a JobSet or the hosts of one Ray worker.
+    - `exclusive`: a node label, or "". If set, each replica has one domain of that label to itself. The replica's other
+      pods are created only when its first pod has a node.
+    - `finished`: the number of pods in completed replicas.
+    - `template`: the pod template as JSON. It is kept only if some of the role's pods are created late.
+    - `flaw`: why the template is missing, for a role that needs one.
+    - `traits`: set for all roles of a gang that starts in stages.
     """
 
     name: str = ""
@@ -49,7 +51,7 @@ class Role(Wire, frozen=True, kw_only=True):
 
     @property
     def is_staged(self) -> bool:
-        """Whether the operator creates some of its pods only after others have a node."""
+        """Whether the operator creates some of the role's pods only after other pods have a node."""
         return self.is_late(1)
 
     def is_late(self, number: int) -> bool:
@@ -58,9 +60,11 @@ class Role(Wire, frozen=True, kw_only=True):
 
 
 class Summary(Wire, frozen=True, kw_only=True):
-    """The status of a workload that runs to completion, as needed to answer users' questions. `state` is one of the
-    states in `workloads.status`, and `message` says why the workload failed or was stopped. `scheduler` is "" if no
-    pods are expected in this cluster.
+    """The status of a workload that runs to completion, as needed to answer users' questions.
+
+    - `state`: one of the states in `workloads.status`.
+    - `message`: why the workload failed or was stopped.
+    - `scheduler`: the pods' scheduler name, or "" if no pods are expected in this cluster.
     """
 
     state: str = ""
@@ -82,16 +86,19 @@ class Summary(Wire, frozen=True, kw_only=True):
 
 
 class Workload(Object, frozen=True, kw_only=True):
-    """An owner of pods or a group of another API, reduced to what is needed to derive a gang. `source` names its entry
-    in `kube.workloads.kinds`.
+    """An owner of pods, or a pod group of an API other than Volcano's, reduced to what is needed to derive a gang.
 
-    Only the annotations that a gang inherits are kept, and equivalent fields are translated into them. `minimum` counts
-    pods, or the child groups of a composite. `size` counts all pods, and is 0 if unknown. `flaw` says why the pods
-    cannot be scheduled, and `note` what was not understood.
+    Only the annotations that a gang inherits are kept. Spec fields that mean the same are translated into annotations.
 
-    `deadline` is the unix time at which its controller stops the workload, or 0. `is_stopped` means that it is
-    suspended, deleted or has ended, and gets no further pods. If the Job controller or training-operator runs it, it
-    survives `spare_failures` more evictions; None means any number.
+    - `source`: the name of the kind's entry in `kube.workloads.kinds`.
+    - `minimum`: the number of pods needed to start. For a CompositePodGroup, it counts child groups.
+    - `size`: the number of all pods, or 0 if unknown.
+    - `flaw`: why the pods cannot be scheduled.
+    - `note`: what vcsched did not understand in the object.
+    - `deadline`: the unix time at which the workload's controller stops the workload, or 0.
+    - `is_stopped`: the workload is suspended, is deleted or has ended, and gets no further pods.
+    - `spare_failures`: how many more evictions the workload survives, if the Job controller or training-operator runs
+      it. None means any number.
     """
 
     source: str = ""
@@ -118,5 +125,7 @@ class Workload(Object, frozen=True, kw_only=True):
 
     @property
     def is_staged(self) -> bool:
-        """Whether its minimum depends on the pods that exist."""
+        """Whether the workload's minimum changes over time, because some pods are created late or have already
+        finished.
+        """
         return any(role.is_staged or role.finished for role in self.roles)

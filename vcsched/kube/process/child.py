@@ -4,8 +4,8 @@ calls it.
 Calls arrive on the control socket as `(number, method, arguments)`, and are answered with `(number, error, value)`. An
 unsolicited message with the number 0 reports that the lease is lost. Before each renewal of the lease, this process
 sends `PING` and waits for the call `pong`. The call `interrupt` ends calls that are waiting, and has no answer. When
-the daemon ends for any reason, this process shuts the fence and exits, since the results of further writes would be
-lost.
+the daemon ends for any reason, this process blocks all API requests and exits, since the results of further writes
+would be lost.
 """
 
 import asyncio
@@ -68,7 +68,10 @@ class Server:
                 calls.submit(self._answer, number, method, arguments)
 
     def _end_with_daemon(self) -> NoReturn:
-        """Ignore further calls, and end once the daemon is gone. Nobody else would kill a shutdown that hangs."""
+        """Ignore further calls, and end this process once the daemon is gone.
+
+        Without the daemon, nothing else would kill this process if its shutdown got stuck.
+        """
         with contextlib.suppress(EOFError, OSError):
             while True:
                 self._control.recv()
@@ -85,8 +88,9 @@ class Server:
             self._end(why)
 
     def _end(self, why: str) -> NoReturn:
-        """Shut the fence and exit at once, dropping pending writes, because the daemon would never learn their
-        results.
+        """Block all API requests and exit at once.
+
+        Pending writes are dropped, because the daemon would never learn their results.
         """
         try:
             if self._io is not None:
@@ -130,8 +134,9 @@ class Server:
         logging.getLogger().setLevel(level)
 
     def stop(self, drain_timeout_s: float, sent: int) -> bool:
-        """Wait until `sent` messages have arrived from the session side, then finish them and stop as `IO.stop`
-        does.
+        """Wait until `sent` messages have arrived from the session side.
+
+        Then finish the writes in those messages, and stop as `IO.stop` does.
         """
         self._stops = True
         self._interrupted.set()

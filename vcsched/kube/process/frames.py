@@ -1,13 +1,19 @@
-"""The link's values as bytes, for an I/O side in a process of its own: msgpack in frames, a batch in each.
+"""Encodes the link's messages as bytes, for an I/O side that runs in a separate process. Each frame holds a batch of
+messages in msgpack.
 
     4 bytes length of the body, little endian | 1 byte what it holds | the body
 
-A frame holds objects of one kind that were added or changed, or other messages to the session thread, or
-messages to the I/O side; the order between frames is the order on the link. A batch of pods costs 1.4 µs a pod
-to write and 4 µs to read, where JSON from the API server costs 9 µs and pickle 80.
+A frame holds one of these:
 
-A message to the I/O side may hold what a plugin gave, and that may be anything. A message that cannot be encoded or
-decoded is reported as a failed write, and the rest of its batch is unaffected.
+- added or changed objects of one kind;
+- other messages to the session thread;
+- messages to the I/O side.
+
+Frames keep the order of the messages on the link. In a batch, a pod costs 1.4 µs to write and 4 µs to read. JSON from
+the API server costs 9 µs, and pickle 80 µs.
+
+A message to the I/O side may contain arbitrary values from a plugin. A message that cannot be encoded or decoded is
+reported as a failed write, and the rest of its batch is unaffected.
 """
 
 import contextlib

@@ -27,7 +27,11 @@ class Launched(NamedTuple):
 
 
 def spawn(module: str = "vcsched.kube.process.child", *more: str) -> Launched:
-    """Run a module, with the file descriptors of the control and the data socket as its arguments before `more`."""
+    """Run a module in a new interpreter.
+
+    Its arguments are the file descriptor of the control socket, the file descriptor of the data socket, and then
+    `more`.
+    """
     (control, far_control), (data, far_data) = socket.socketpair(), socket.socketpair()
     with far_control, far_data:
         far = far_control.fileno(), far_data.fileno()

@@ -28,11 +28,12 @@ _END_S = 15.0  # from the end of the writes to the end of the process
 
 
 class IOProcess:
-    """The daemon's proxy for the I/O process, with the methods of `io.IO`. `link` is the session side of the link to
-    that process.
+    """The daemon's proxy for the I/O process, with the methods of `io.IO`.
 
-    `launched` is a process that runs `child.main`; by default one is spawned. `on_lost(why)` is called in a thread of
-    this class, once, when the lease is lost or the process has ended by itself.
+    - `link`: the session side of the link to the I/O process.
+    - `launched`: a process that runs `child.main`. By default one is spawned.
+    - `on_lost(why)`: called once, in a thread of this class, when the lease is lost or the I/O process has ended by
+      itself.
     """
 
     def __init__(
@@ -128,7 +129,10 @@ class IOProcess:
         self._ask("set_log_level", level)  # nobody waits for the answer
 
     def stop(self, drain_timeout_s: float = 10.0) -> bool:
-        """Finish what was sent, give the lease back, end the process; False if writes had to be given up."""
+        """Finish the writes that were sent to the I/O process, release the lease, and end the process.
+
+        Return False if writes had to be abandoned.
+        """
         if self._ends:
             return True
         self._ends = True

@@ -1,7 +1,7 @@
 """A link between two processes: a socket pair, and frames of messages on it.
 
-The session thread reads its end itself when it drains, so arriving messages cost nothing during a session. A separate
-thread writes what it sends, since the socket may be full and a session must not wait.
+The session thread reads from its socket only when it calls `drain`, so arriving messages cost nothing during a session.
+A separate thread writes the outgoing messages, since the socket may be full and a session must not wait.
 """
 
 import asyncio

@@ -1,1 +1,1 @@
-"""Lists and watches: API objects become typed values, and what did not change is dropped."""
+"""Lists and watches API objects. It decodes them into typed values, and drops events that change nothing."""

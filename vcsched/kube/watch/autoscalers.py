@@ -159,7 +159,11 @@ class AutoscalerWatches:
 
 
 def _gist(message: str) -> str:
-    """Shorten a refusal. Karpenter gives a cause for each NodePool, and those that do not match the pod say least."""
+    """Shorten Karpenter's message about why it adds no node for a pod.
+
+    The message has a cause for each NodePool. Causes that only say that a pool does not match the pod are the least
+    useful, and come last.
+    """
     causes = sorted(dict.fromkeys(message.removeprefix("Failed to schedule pod, ").split("; ")), key=_mismatches)
     shown = [textwrap.shorten(cause, _LONGEST_CAUSE, placeholder=" …") for cause in causes[:_MOST_CAUSES]]
     return "; ".join(shown + ["…"] * (len(causes) > _MOST_CAUSES))
@@ -209,8 +213,10 @@ def _count(quantity: str) -> int:
 
 
 def _labels_of(pool: _NodePool) -> dict[str, list[str]]:
-    """Return the label values that the nodes of a NodePool can get. If the pool does not mention the GPU product label,
-    its list is empty, because Karpenter then adds no node for a GPU type.
+    """Return the label values that the nodes of a NodePool can get.
+
+    If the pool does not mention the GPU product label, that label gets an empty list. Karpenter adds no node from such
+    a pool for a pod that selects a GPU type.
     """
     template = pool.spec.template
     fixed = template.metadata.labels | {KARPENTER_POOL: pool.metadata.name}

@@ -1,13 +1,14 @@
-"""Hides the objects of ended jobs from the consumer of the watches (the *reader*), until something refers to them
+"""Hides the objects of ended jobs from the *reader*, the code that consumes the watches, until the objects are needed
 again.
 
-A Job that nobody deletes stays in the cluster with its PodGroup and its pods. Some time after its end, the reader is
-told that they are deleted, and they are *shelved*: kept here, compressed. They are *recalled*, that is passed on as new
-objects, as soon as the job runs again, another object names one of them, or somebody asks about one. So the reader
-never sees part of a job.
+A Job that nobody deletes stays in the cluster with its PodGroup and its pods. Some time after the Job's end, the reader
+is told that these objects are deleted. They are then *shelved*: kept here, compressed.
 
-Objects are linked by names, and a name is the digest of "namespace/name" without the kind. Objects that share a name by
-chance are only shelved and recalled together. No I/O here.
+Shelved objects are *recalled*, that is passed to the reader as new objects, in three cases: the job runs again, another
+object names one of them, or somebody asks about one. The reader always sees all of a job's objects or none.
+
+Objects are linked by names. A *name* here is the digest of "namespace/name", without the kind. If unrelated objects
+share a name, the only effect is that they are shelved and recalled together. No I/O here.
 """
 
 from collections import OrderedDict
@@ -40,8 +41,8 @@ class EndedJobs:
     """A filter between the link and its consumer (the reader) that shelves the objects of ended jobs, and recalls them
     when they are needed. `steady` is a monotonic clock in seconds.
 
-    The lists of different kinds arrive in any order. So until `listed` is called, each object that has ended is shelved
-    at once, unless its uid is among `needed`.
+    The lists of different kinds arrive in any order. So until `listed` is called, each ended object is shelved at once,
+    unless the object's uid is in `needed`.
     """
 
     def __init__(self, steady: Callable[[], float], needed: Container[str] = ()) -> None:
@@ -78,16 +79,19 @@ class EndedJobs:
         return passed
 
     def listed(self) -> list[Inbound]:
-        """Note that the first lists are complete. Recall and return the shelved objects that belong to unfinished jobs
-        or whose owner is not shelved.
+        """Record that the first lists are complete.
+
+        Recall and return the objects that were shelved too early: their job has not ended, or their owner is not
+        shelved.
         """
         self._needed = None
         without_owner = [name for name in self._referrers if name not in self._shelved]
         return self.recall([*self._in_use, *self._ended_by_name, *without_owner])
 
     def shelve_due(self) -> list[Object]:
-        """Shelve the jobs that ended at least `SHELVE_AFTER_S` ago, and return their objects. The caller must remove
-        these from its state in the returned order.
+        """Shelve the jobs that ended at least `SHELVE_AFTER_S` ago, and return their objects.
+
+        The caller must remove the objects from its own state, in the returned order.
         """
         now, shelved = self._steady(), list[Object]()
         while self._due and self._due[uid := next(iter(self._due))] <= now:
@@ -136,8 +140,9 @@ class EndedJobs:
         return is_live_pod and meta.uid in self._links and AFTER not in meta.annotations
 
     def _arrived(self, obj: Object, passed: list[Inbound]) -> bool:
-        """Record a new version of an object, and append the shelved objects that it needs to `passed`. Return whether
-        the object itself is passed on.
+        """Record a new version of an object, and return whether the object should be passed to the reader.
+
+        Shelved objects that the new version needs are appended to `passed`.
         """
         uid, links, has_ended = obj.metadata.uid, _links_of(obj), _has_ended(obj)
         is_new = not self._forget(uid)
@@ -237,13 +242,14 @@ def name_of(obj: Object) -> int:
 
 
 def is_outermost(obj: Object) -> bool:
-    """Return whether an object is an owner, and no part of another job."""
+    """Return whether an object is a workload or vcjob that does not belong to another job."""
     return isinstance(obj, _OWNERS) and not _owner_of(obj)
 
 
 def _has_ended(obj: Object) -> bool:
-    """Return whether an object has ended and may be shelved. It must be an owner that reports its own end, or a pod or
-    PodGroup of such an owner.
+    """Return whether an object has ended and may be shelved.
+
+    Only two sorts of object qualify: owners whose status reports their end, and the pods and PodGroups of such owners.
     """
     if isinstance(obj, Pod):
         return obj.status.phase in _POD_ENDS and bool(_owner_of(obj))
@@ -255,7 +261,10 @@ def _has_ended(obj: Object) -> bool:
 
 
 def _owner_of(obj: Object) -> str:
-    """Return the name of an object's owner if that reports its own end; "" for a CronJob, a ReplicaSet and the like."""
+    """Return the name of an object's owner, if the owner is of a kind whose status reports its end.
+
+    Return "" for owners such as a CronJob or a ReplicaSet.
+    """
     for owner in obj.metadata.owner_references:
         kind = owner.api_version, owner.kind
         if owner.controller and (kind == _VCJOB or (kind in kinds.BY_KIND and kinds.BY_KIND[kind].reader)):
@@ -265,8 +274,10 @@ def _owner_of(obj: Object) -> str:
 
 
 def _links_of(obj: Object) -> tuple[int, ...]:
-    """Return the names of an object's owner and of a pod's PodGroup. A PodGroup that is named after the owner's uid
-    has the same owner, and needs no link."""
+    """Return the name digests of the objects that `obj` is linked to: its owner and, for a pod, its PodGroup.
+
+    A PodGroup that is named after the owner's uid needs no link, because that PodGroup has the same owner.
+    """
     meta, owner = obj.metadata, _owner_of(obj)
     links = (digest(f"{meta.namespace}/{owner}"),) if owner else ()
     group = meta.annotations.get(GROUP_NAME) if isinstance(obj, Pod) else None

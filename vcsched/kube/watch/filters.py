@@ -29,10 +29,10 @@ def own_or_bound(scheduler_names: Iterable[str]) -> Callable[[Pod], bool]:
 def own_part(
     scheduler_names: Iterable[str], owns: Callable[[str], bool], request_scheduler: str | None = None
 ) -> Mapping[type[Object], Filter]:
-    """Return the filters for one of several schedulers that divide the cluster by a hash. They keep its nodes, all pods
-    on those nodes, and its jobs.
+    """Return the watch filters for one of several schedulers that divide the cluster by a hash.
 
-    A job is assigned by the name of its first owner, which the pods and the PodGroup of a Job or vcjob have in common.
+    The filters keep this scheduler's nodes, all pods on those nodes, and this scheduler's jobs. A job is assigned to a
+    scheduler by the name of its first owner. That name is the same for the pods and the PodGroup of a Job or vcjob.
     """
     own = frozenset(scheduler_names)
 
@@ -50,8 +50,11 @@ def own_part(
 
 
 def _owner(meta: ObjectMeta, group: str | None = None) -> str:
-    """Return the name that assigns an object to a scheduler: that of its first owner. A pod without an owner uses the
-    name of its PodGroup, unless that PodGroup was generated for the pod. Otherwise the object's own name is used.
+    """Return the name whose hash assigns an object to a scheduler. It is the first of these that applies:
+
+    - the name of the object's first owner;
+    - for a pod, the name of its PodGroup, unless that PodGroup was generated for the pod;
+    - the object's own name.
     """
     if meta.owner_references:
         return meta.owner_references[0].name

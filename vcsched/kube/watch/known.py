@@ -1,8 +1,8 @@
 """The objects of one kind that were sent to the session thread, used to turn lists and watches into changes.
 
-The API server sends many objects repeatedly: in each new list, with heartbeats that change no field we read, and both
-in the reply to a write and in the watch. Only changes of fields that we read are passed on. The newest
-resourceVersion of each object is kept, so that outdated events are recognised (docs/design.md#watches).
+The API server sends many objects repeatedly. Each new list repeats them, heartbeats change only fields that we ignore,
+and a write's result arrives both in the reply and in the watch. Only changes of fields that we read are passed on. The
+newest resourceVersion of each object is kept, so that outdated events are recognised (docs/design.md#watches).
 
 No I/O here; the reflector feeds it.
 """
@@ -27,9 +27,13 @@ _PACKED = struct.Struct("q16sqq")  # an `_Entry` in half the memory
 
 
 class _Entry[O: Object](msgspec.Struct, gc=False):
-    """The record of one object: what was last passed on, and the newest resourceVersion seen.
+    """The record of one object: what was last sent to the session thread, and the newest resourceVersion seen.
 
-    `last` is the object, or the reason why it was unreadable, or only a fingerprint if no write needs the object.
+    `last` is one of these:
+
+    - the object;
+    - the reason why the object could not be decoded;
+    - only a fingerprint, if no write needs the object.
     """
 
     last: O | int | str
@@ -65,10 +69,11 @@ class Known[O: Object]:
         return entry.last if entry and not isinstance(entry.last, int | str) else None
 
     def newest(self, key: str, uid: str, told: str) -> str:
-        """Return the resourceVersion to use as the precondition of a write that was decided on version `told`.
+        """Return the resourceVersion to use as the precondition of a write. `told` is the version on which the
+        scheduler based the write.
 
-        That is the newest version if only fields that the scheduler does not read have changed since. If other fields
-        have changed, it is `told`, so that the write conflicts, as it should.
+        If only fields that the scheduler ignores have changed since `told`, return the newest version. Otherwise return
+        `told`, so that the write conflicts, as it should.
         """
         entry = self._entry(key)
         decided = version_of(told)
@@ -79,7 +84,10 @@ class Known[O: Object]:
     # ---------------------------------------------------------------- what arrives
 
     def upsert(self, raw: msgspec.Raw | bytes) -> tuple[str, str]:
-        """Take one object of a list or watch; returns its key and resourceVersion, "" where it has none."""
+        """Process one object from a list or watch.
+
+        Return the object's key and resourceVersion; a missing value is "".
+        """
         try:
             obj = self.decode(raw)
         except msgspec.DecodeError as error:
@@ -103,7 +111,7 @@ class Known[O: Object]:
         return meta.resource_version
 
     def only(self, keys: Iterable[str]) -> None:
-        """Report all objects as deleted that were not in a complete list."""
+        """Report every known object as deleted unless its key is in `keys`, the keys from a complete list."""
         there = set(keys)
         for key in [key for key in self._entries if key not in there]:
             self._drop(key)

@@ -1,8 +1,8 @@
 """Withholds a new pod from the scheduler until its owner has been passed on.
 
 Watches of different kinds are not ordered. A pod that arrived before its JobSet would be bound without its gang. A Job
-waits for its JobSet in the same way, so a pod that passes has its whole chain. An owner may never come, so the wait is
-bounded.
+waits for its JobSet in the same way, so all owners of a pod reach the scheduler before the pod. An owner may never
+come, so the wait is bounded.
 """
 
 import asyncio
@@ -20,8 +20,8 @@ class OwnerGate:
     """Delays new pods and workloads on their way to the link until their owner has been passed on. Use it only on the
     I/O loop.
 
-    `expects(source)` says whether objects of a source may still arrive. It is also called for the groups that pods
-    name, although the cache waits for those itself.
+    `expects(source)` says whether objects of that kind of workload may still arrive. `expects` is also called for the
+    pod groups that pods name, although the cache does its own waiting for groups.
     """
 
     def __init__(self, put: Callable[[Inbound], None], expects: Callable[[str], bool]) -> None:
@@ -33,7 +33,10 @@ class OwnerGate:
         self._awaits: dict[str, Name] = {}  # by uid of what is held
 
     def put(self, message: Inbound) -> None:
-        """Pass a message on, now or when the owner of its object has passed."""
+        """Pass a message on to the link.
+
+        If the owner of the message's object has not been passed on yet, hold the message until then.
+        """
         if type(message) is Upsert:
             uid = message.obj.metadata.uid
             self._forget(uid)
@@ -53,7 +56,10 @@ class OwnerGate:
         self._put(message)
 
     def release_all(self) -> None:
-        """Pass on all that is held, since the first lists show that its owners do not exist."""
+        """Pass on all held messages.
+
+        Call this when the first lists are complete, which shows that the awaited owners do not exist.
+        """
         for owner in list(self._held):
             self._release(owner)
 

@@ -1,4 +1,4 @@
-"""Compressed objects by a number, in as little memory as Python allows."""
+"""Stores compressed objects under integer keys, in as little memory as Python allows."""
 
 from collections.abc import Iterator
 
@@ -9,8 +9,9 @@ from vcsched.kube.packing import Packer
 
 
 class PackedObjects:
-    """A map from a number to a list of objects, which are stored compressed. The objects of one number are
-    concatenated, each after a byte for its kind.
+    """A map from an integer key to a list of objects, which are stored compressed.
+
+    The objects of one key are concatenated. Each object is preceded by a byte that gives its kind.
     """
 
     def __init__(self) -> None:
@@ -36,7 +37,7 @@ class PackedObjects:
         self._packed[number] = self._packed.get(number, b"") + bytes([kind]) + packed
 
     def get(self, number: int) -> list[Object]:
-        """Return copies of the objects of a number."""
+        """Return copies of the objects that are stored under the key `number`."""
         objects, rest = [], self._packed.get(number, b"")
         while rest:
             packer, decoder = self._codecs[rest[0]]

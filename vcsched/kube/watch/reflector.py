@@ -1,16 +1,16 @@
 """Follows the objects of one kind: lists them in pages, then watches, without losing events.
 
-- A cut or silent watch resumes at the last resourceVersion seen; bookmarks keep it recent.
-- A version that the server has forgotten (410) means a new list, compared with what is known, so that deletions which
-  nobody watched are found and nothing unchanged is passed on twice.
-- A kind that the cluster does not serve is one log line; it counts as synced, and is looked for again.
-- A server that restarts may answer anything for a moment, 404 and "wait an hour" too. What was listed before is asked
-  for again at once and then every few seconds, whatever the answer was.
-- After a 429 the same page or watch is asked for again, after the pause that the server asks for.
-- While nodes or pods are not watched the session thread is told so (`Unwatched`), as no decision on stale state is
-  right. Only a whole new list ends that: a resumed watch does not say when it has caught up.
+- A watch that is cut or silent resumes at the last resourceVersion seen. Bookmarks keep that version recent.
+- If the server has forgotten the version (410), the kind is listed again. The new list is compared with the known
+  objects. That reveals missed deletions, and keeps unchanged objects from being passed on twice.
+- A kind that the cluster does not serve is logged once, counts as synced, and is looked for again later.
+- A restarting server may answer anything for a moment, even 404 or "wait an hour". So a kind that was listed before is
+  retried at once and then every few seconds, whatever the answer was.
+- After a 429, the same page or watch is requested again, after the pause that the server asks for.
+- While nodes or pods are not watched, the session thread is told so (`Unwatched`), because decisions on stale state
+  would be wrong. Only a complete new list ends that state, since a resumed watch does not say when it has caught up.
 
-Spec 02 §8 and W9. `known` turns events into changes.
+Spec 02 §8 and W9. The module `known` turns events into changes.
 """
 
 import asyncio
@@ -72,11 +72,13 @@ class _ExpiredError(Exception):
 
 
 class Reflector[O: Object]:
-    """Lists and watches one kind, and puts its changes on the link.
+    """Lists and watches one kind, and puts the changes on the link.
 
-    If listing is forbidden, a `vital` kind never counts as synced, since no decision could be right without it; any
-    other kind is treated as empty. `lag` says why the cluster state of the kind is not complete. A long list waits for
-    `room` after each page. `resource` is for objects that have no entry in `KINDS`.
+    - `vital`: no decision could be right without this kind. If listing is forbidden, a vital kind never counts as
+      synced, while any other kind is treated as empty.
+    - `room`: awaited after each page of a long list, so that the session side can catch up.
+    - `resource`: the API resource, for a kind that has no entry in `KINDS`.
+    - `lag`: why the scheduler's copy of this kind is not complete.
     """
 
     def __init__(
@@ -201,7 +203,11 @@ class Reflector[O: Object]:
             self._sync()
 
     async def _page(self, params: dict[str, str | int]) -> bytes:
-        """Fetch one page. It is repeated while the server throttles us, since a long list would never get through."""
+        """Fetch one page of a list.
+
+        Retry the page while the server throttles requests, because a long list that started over each time would never
+        finish.
+        """
         until, backoff = time.monotonic() + self._pace.throttled_s, Backoff(self._pace.retry_s, self._pace.missed_s)
         while True:
             try:

@@ -1,14 +1,15 @@
-"""New pods without a PodGroup are withheld from the scheduler while a controller is about to give them one.
+"""Withholds new pods without a PodGroup from the scheduler while a controller is about to create their PodGroup.
 
-Volcano's PodGroup controller reads the gang's minimum from the pod's owner, and its webhook the queue from the
-namespace (spec 08 §1). A pod that is bound before that has happened starts without its gang, or outside its queue.
-Without such a controller nothing is withheld, and the cache groups the pods itself.
+Volcano's PodGroup controller takes the gang's minimum from the pod's owner, and Volcano's webhook takes the queue from
+the namespace (spec 08 §1). A pod that is bound earlier would start without its gang, or outside its queue. Without such
+a controller nothing is withheld, and the cache groups the pods itself.
 
-A pod goes on as soon as its PodGroup is ready, with the annotation that the controller would write. Its bind carries
-that annotation, so our controller need not patch a pod that starts promptly.
+A pod is passed on as soon as its PodGroup is ready, with the annotation that the controller would write. The pod's bind
+carries that annotation, so vcsched's controller need not patch a pod that starts promptly.
 
-The controller is taken to run once it has grouped a pod, or has set the state of a queue. These traces outlive it, so
-the wait is bounded, and after a wait without any sign of it the controller is taken to be gone.
+A controller is assumed to be running once it has grouped a pod or set the state of a queue. That evidence remains after
+the controller has stopped, so the wait is bounded. If a whole wait passes without any sign of the controller, the
+controller is assumed to be gone.
 """
 
 import asyncio
@@ -72,8 +73,9 @@ class UngroupedPods:
         self._put(message)
 
     def put_group(self, message: Inbound) -> None:
-        """Pass on a message about a PodGroup. If the PodGroup has become ready for new pods or stopped being so,
-        process its waiting pods again.
+        """Pass on a message about a PodGroup.
+
+        If the PodGroup's readiness for new pods (`_is_ready`) has changed, process the pods that wait for it again.
         """
         self._put_group(message)
         if type(message) is Upsert:
@@ -88,8 +90,10 @@ class UngroupedPods:
                 self.put(Upsert(pod))
 
     def replied(self, pod: Pod) -> Pod:
-        """Return the pod from a write's response as the scheduler should see it. If its PodGroup annotation is only
-        assumed so far, the annotation is added again.
+        """Return the pod from a write's response as the scheduler should see it.
+
+        This class may have added a PodGroup annotation to the pod that the API server does not have yet. In that case,
+        the annotation is added to the response too.
         """
         meta = pod.metadata
         if meta.uid in self._held or not self._forget(meta.uid) or meta.annotations.get(GROUP_NAME):
@@ -116,7 +120,10 @@ class UngroupedPods:
             self._timer = asyncio.get_running_loop().call_later(WAIT_S, self._release)
 
     def _release(self) -> None:
-        """Pass on the pods that have waited long enough; all of them if the controller is silent."""
+        """Pass on the pods that have waited long enough.
+
+        If the controller has shown no activity, pass on all waiting pods.
+        """
         self._timer, now = None, time.monotonic()
         if not self._held:
             return
@@ -133,8 +140,9 @@ class UngroupedPods:
 
 
 def _is_new(pod: Pod) -> bool:
-    """Return whether a pod has no PodScheduled condition, which means that no scheduler has decided on it and its
-    PodGroup was not refused.
+    """Return whether a pod has no PodScheduled condition.
+
+    No scheduler has decided on such a pod yet, and the pod's PodGroup has not been refused.
     """
     return all(each.type != POD_SCHEDULED for each in pod.status.conditions)
 
@@ -145,11 +153,11 @@ def _needs_one(pod: Pod) -> bool:
 
 
 def _is_ready(group: ObjectMeta) -> bool:
-    """Return whether a new pod can join a PodGroup at once: the PodGroup is generated, and the controller will not
-    update it for the pod.
+    """Return whether a new pod can join a PodGroup at once.
 
-    The PodGroup of a deferred Job is made from the template, and is not ready until the controller has seen a pod and
-    removed its label.
+    That is so if the PodGroup is generated, and the controller will not update the PodGroup for the new pod. The
+    PodGroup of a deferred Job is built from the pod template. It is not ready until the controller has seen a real pod
+    and removed the label `AUTO_RESUME`.
     """
     is_scaled = any(owner.controller and owner.kind in SCALED_OWNERS for owner in group.owner_references)
     return is_generated(group.name, group) and not is_scaled and AUTO_RESUME not in group.labels

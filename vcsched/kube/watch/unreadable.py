@@ -32,8 +32,9 @@ def name_of(meta: ObjectMeta) -> str:
 
 
 def skeleton[O: Object](kind: type[O], raw: msgspec.Raw | bytes, meta: ObjectMeta) -> O:
-    """Return a stub of an unreadable object with the fields that filters need: its metadata, and a pod's
-    `schedulerName` and `nodeName`.
+    """Return a stub for an object that cannot be decoded.
+
+    The stub has only the fields that filters need: the metadata and, for a pod, `schedulerName` and `nodeName`.
     """
     spec = _texts(_plain(raw).get("spec"), _READ_BY_FILTERS)
     made = msgspec.convert({"spec": spec} if spec else {}, kind)

@@ -1,7 +1,7 @@
 """Watches the kinds that gangs are derived from, as far as the cluster serves them (spec 10 §3).
 
-Discovery is asked at the start, when an object names a kind that is not watched, and when a watch gets a 404. It is
-repeated only while such a kind is missing, so a kind that nothing names costs no request.
+API discovery runs at startup, when an object names a kind that is not watched, and when a watch gets a 404. Discovery
+is repeated only while such a kind is missing. So a kind that no object names costs no further request.
 """
 
 import asyncio
@@ -113,7 +113,10 @@ class WorkloadWatches:
             await asyncio.gather(*tasks, return_exceptions=True)
 
     async def head_start(self) -> None:
-        """Wait a moment for the first lists, so that the cache need not read pods again when their owners come."""
+        """Wait briefly for the first lists of workloads.
+
+        If owners arrive before their pods, the cache need not process the pods twice.
+        """
         with suppress(TimeoutError):
             async with asyncio.timeout(HEAD_START_S):
                 await self._listed.wait()
@@ -163,8 +166,9 @@ class WorkloadWatches:
             self._link.put(Synced(Workload))
 
     def _expects(self, name: str) -> bool:
-        """Return whether objects of a source may arrive soon. If the source is not watched, request a discovery,
-        because its CRD may have been installed since.
+        """Return whether objects of the workload kind `name` may arrive soon.
+
+        If the kind is not watched, request an API discovery, because the kind's CRD may have been installed meanwhile.
         """
         if (watch := self._watches.get(name)) is not None:
             return not watch.is_refused

@@ -44,7 +44,7 @@ class AdmissionRules:
 
 
 def traits_of(template: Obj) -> TemplateTraits:
-    """Return what is needed of a template to tell what admission has added to one of its pods."""
+    """Return the fields of a pod template that are needed to tell later what admission has added to a real pod."""
     marks = mapping(template, "metadata.labels") | mapping(template, "metadata.annotations")
     containers = items(template, "spec.initContainers") + items(template, "spec.containers")
     return TemplateTraits(

@@ -47,8 +47,12 @@ def dependencies_in(text: str) -> list[Dependency]:
 
 
 class Progress(msgspec.Struct, tag=1, tag_field="formatVersion", omit_defaults=True):
-    """The value of `vcsched.io/after-progress`. `seen` has the entries whose job has existed, and `met` those whose job
-    has ended as required. `released` is the unix time at which the wait ended."""
+    """The value of the annotation `vcsched.io/after-progress`, which records how far a job's dependencies are met.
+
+    - `seen`: the dependencies whose job has existed.
+    - `met`: the dependencies whose job has ended as required.
+    - `released`: the unix time at which the wait ended.
+    """
 
     uid: str
     seen: set[str] = set()

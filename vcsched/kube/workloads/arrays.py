@@ -1,4 +1,7 @@
-"""The task numbers of an array. A Job's indexes begin at 0, so index N stands for the Nth of these numbers."""
+"""The task numbers of an array, such as `1-9:2,20`.
+
+A Job's indexes begin at 0: index 0 stands for the first task number, index 1 for the second, and so on.
+"""
 
 import re
 from collections.abc import Mapping
@@ -42,8 +45,10 @@ def numbers_of(listed: str) -> list[int]:
 
 
 def tasks_in(pod: Obj, is_array: bool) -> str:
-    """Return the list of task numbers for `task_of`, from a pod or a pod template. Return "" if the pods have no task
-    numbers, and are identified by name.
+    """Return an array's list of task numbers, such as `1-9:2,20`, from a pod or a pod template. `task_of` takes this
+    list.
+
+    Return "" if the pods have no task numbers, and are identified by name.
     """
     variables = (each for container in items(pod, "spec.containers") for each in items(container, "env"))
     indexes = f"0-{MOST_TASKS - 1}" if is_array else ""

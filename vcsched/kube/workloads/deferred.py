@@ -1,8 +1,10 @@
-"""A deferred Job is suspended, and so has no pods, until its dependencies are met and its quotas have room for it.
+"""Deferred Jobs. Such a Job stays suspended, without pods, until its dependencies are met and it fits its
+ResourceQuotas.
 
-The controllers create its PodGroup from the template. The scheduler judges that like any other job, and records the
-release on it. The controllers then resume the Job, and remove its label `vcsched.io/auto-resume` in the same write.
-Under a ResourceQuota, the label has the value `resumed` until the pods exist.
+The controllers create the Job's PodGroup from the pod template. The scheduler treats that PodGroup like any other job,
+and records on the PodGroup when the wait is over. The controllers then resume the Job, and remove the Job's label
+`vcsched.io/auto-resume` in the same write. Under a ResourceQuota, the label instead has the value `resumed` until the
+pods exist.
 """
 
 import copy
@@ -37,7 +39,10 @@ def resumes_itself(job: Obj) -> bool:
 
 
 def is_unmanaged(job: Obj) -> bool:
-    """Return whether a Job names neither a queue of Kueue nor another manager, which would own `spec.suspend`."""
+    """Return whether a Job names neither a Kueue queue nor another manager.
+
+    Kueue or such a manager would control `spec.suspend`.
+    """
     is_of_kueue = keys.KUEUE_QUEUE in mapping(job, "metadata.labels")
     return not is_of_kueue and text(job, "spec.managedBy") in ("", keys.JOB_CONTROLLER)
 
@@ -54,7 +59,7 @@ def awaited_quota(job: Obj) -> str:
 
 
 def is_released(job: Obj, group: Obj) -> bool:
-    """Return whether the scheduler has recorded on a Job's PodGroup that it waits for no other job."""
+    """Return whether the scheduler has recorded on a Job's PodGroup that the Job waits for no other job."""
     progress = Progress(job["metadata"]["uid"])
     progress.read([mapping(group, "metadata.annotations").get(keys.AFTER_PROGRESS, "")])
     return bool(progress.released or progress.started)

@@ -13,8 +13,10 @@ Number = Annotated[int, msgspec.Meta(ge=0, le=MOST)] | Path
 
 
 class RoleDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The description of a role in `--workload-kinds`. With `each`, it describes one role for every entry of that list
-    or map. The other paths are then relative to the entry, and for a list `name` is a path too.
+    """The description of a role in `--workload-kinds`.
+
+    If `each` is set, it is the path of a list or map, and there is one role for every entry. The other paths are then
+    relative to the entry. For a list, `name` is a path too.
     """
 
     replicas: Number

@@ -1,7 +1,7 @@
 """Which pod of a gang failed first. When one rank fails, the others follow with errors of their own.
 
 The commands and the history both use this module to find that pod and to describe its failure. The history reads no
-logs, so it may name several pods where a command names one of them.
+logs, so the history may name several candidates where a command can name the one pod.
 """
 
 from collections import Counter
@@ -31,8 +31,13 @@ _PLURALS = {
 
 
 class Exit(NamedTuple):
-    """The end of a failed pod. `at` is a Unix time in the kubelet's whole seconds, and `last_line` the exact time of
-    the last line of its log, or 0. `task` is its number in an array, and `cause` a clause that explains `reason`."""
+    """The end of a failed pod.
+
+    - `at`: the unix time of the end, in whole seconds as the kubelet reports it.
+    - `last_line`: the exact time of the last line in the pod's log, or 0.
+    - `task`: the pod's task number in an array.
+    - `cause`: a clause that explains `reason`.
+    """
 
     pod: str
     at: float
@@ -49,10 +54,11 @@ class Exit(NamedTuple):
 
 
 def failed_first(exits: Iterable[Exit]) -> list[Exit]:
-    """Return the first of the failures of one attempt, or all that may have been the first, in the given order.
+    """Return the failure that came first in one attempt of a job. If that is unclear, return all candidates, in the
+    given order.
 
-    Within the earliest second, the first is the only pod whose reason and exit code no other pod has, or else the pod
-    whose log ends first.
+    Only the failures in the earliest second are candidates. If exactly one candidate has a reason and exit code that no
+    other pod has, that candidate is first. Otherwise the pod whose log ends earliest is first.
     """
     exits = list(exits)
     second = min((each.at for each in exits), default=0.0)

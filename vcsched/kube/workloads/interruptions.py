@@ -1,7 +1,8 @@
 """Whether a pod was interrupted, that is told to stop before it had finished.
 
-A program may save its work and exit with 0 then, and the kubelet reports the phase Succeeded. Such a pod has not done
-its work. `deploy/admission/interruptions` makes the API server store the phase Failed, for Kubernetes' own controllers.
+A program may save its work and exit with 0 then, and the kubelet reports the phase Succeeded. The pod has nevertheless
+not finished its work. `deploy/admission/interruptions` makes the API server store the phase Failed, for Kubernetes' own
+controllers.
 """
 
 from typing import TYPE_CHECKING
@@ -13,12 +14,14 @@ if TYPE_CHECKING:
 
 
 def is_interruption(phase: str, disruption: str, *, is_deleted: bool, grace_s: int | None) -> bool:
-    """Return whether a pod with these fields was interrupted. `disruption` is the reason of its true condition
-    DisruptionTarget, or "", and `grace_s` its `deletionGracePeriodSeconds`.
+    """Return whether a pod with these fields was interrupted, that is told to stop before it had finished.
 
-    A finished pod is deleted without a grace period, and a drain gives the condition to finished pods too. The kubelet
-    sets the period to 0 when it removes a pod, so a caller that watches a pod must remember whether this function has
-    returned True before.
+    - `disruption`: the reason of the pod's condition DisruptionTarget if that condition is true, or "".
+    - `grace_s`: the pod's `deletionGracePeriodSeconds`.
+
+    A finished pod is deleted without a grace period, and a drain sets the condition on finished pods too. The kubelet
+    sets the grace period to 0 when it removes a pod. So a caller that watches a pod must remember whether this function
+    has returned True before.
     """
     if disruption == keys.REASON_KUBELET:  # it deletes no pod that it evicts
         return True

@@ -29,12 +29,15 @@ _INHERITED = frozenset((
 
 
 class Source(NamedTuple):
-    """A kind of API object from which gangs are derived. `name` is unique, and is the prefix of its gangs' keys.
-    `versions` are in order of preference.
+    """A kind of API object from which gangs are derived.
 
-    A kind with the rule `plain` forms no gang itself. `label` is the pod label that names the object, for kinds that
-    controller references do not lead to. `role_label` names a pod's role. `suspend` is the field that stops its pods. A
-    kind with a `reader` reports its own state; a job of any other kind ends when its pods do.
+    - `name`: a unique name, which is also the prefix of the gangs' keys.
+    - `versions`: the API versions, in order of preference.
+    - `rule`: derives the gang from an object. A kind with the rule `plain` forms no gang itself.
+    - `label`: the pod label that names the object, for kinds that the pods' controller references do not lead to.
+    - `role_label`: the pod label that names a pod's role.
+    - `suspend`: the path of the field that suspends the object.
+    - `reader`: returns the state that the object reports. Without a reader, a job ends when its pods do.
     """
 
     name: str
@@ -244,7 +247,10 @@ def _read_plain(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> W
 
 
 def _short_fields(fields: dict[str, msgspec.Raw]) -> Obj:
-    """Decode what a status reader may need. The whole status of a Workflow may be a megabyte."""
+    """Decode only the fields that are needed to determine an object's state.
+
+    The whole status of an Argo Workflow may be a megabyte.
+    """
     names = [name for name, raw in fields.items() if len(raw) <= _LONGEST_FIELD or name == "conditions"]
     return {name: msgspec.json.decode(fields[name]) for name in names}
 
@@ -257,8 +263,8 @@ def template_of(source: Source, obj: Obj, pods: PodSet) -> Obj:
 def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]:
     """Return the roles of an object. Roles whose pods are created late keep their pod template.
 
-    A template without a `schedulerName` is dropped if another template has one, since its pods belong to another
-    scheduler. If no template has one, a webhook is assumed to set it for all.
+    If only some templates have a `schedulerName`, the other templates are dropped, since their pods belong to another
+    scheduler. If no template has a `schedulerName`, a webhook is assumed to set the name on all pods.
     """
     roles = [pods.role() for pods in pod_sets]
     if any(role.is_staged for role in roles):
@@ -275,8 +281,11 @@ def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]
 
 
 def is_job(workload: Workload) -> bool:
-    """Return whether a workload reports its state and has the templates of its pods. It is then a job before it has
-    pods, and the workloads that it controls are parts of it."""
+    """Return whether a workload counts as a job even before it has pods.
+
+    That is so if the workload reports its own state and contains its pod templates. Workloads that it controls belong
+    to the same job.
+    """
     return workload.summary is not None and BY_NAME[workload.source].rule is not owners.plain
 
 
@@ -292,8 +301,9 @@ def from_metadata(source: Source, api_version: str, meta: ObjectMeta) -> Workloa
 
 
 def _trimmed(source: Source, meta: ObjectMeta, translated: dict[str, str]) -> ObjectMeta:
-    """Return metadata with only the annotations that a gang inherits. The object's own annotations override
-    `translated`, which come from its fields.
+    """Return metadata with only the annotations that a gang inherits.
+
+    `translated` has annotations that were derived from the object's spec. The object's own annotations override them.
     """
     of_ray = meta.labels.get(keys.JOB_QUEUE_NAME) if source.group == RAY else None
     found = {keys.QUEUE_NAME: of_ray or meta.labels.get(keys.QUEUE_NAME, "")}

@@ -1,4 +1,6 @@
-"""What the rule of a kind returns, and checked access to the plain JSON that it reads."""
+"""`Outline`, the description of a gang that the rule of a workload kind returns, and helpers for checked access to a
+workload's JSON.
+"""
 
 from dataclasses import dataclass, field
 from typing import Any
@@ -11,7 +13,7 @@ MOST = 2**31 - 1
 
 
 class FieldError(ValueError):
-    """A field of a workload has a value that its rule cannot use."""
+    """Raised when a field of a workload has a value from which no gang can be derived."""
 
 
 @dataclass(slots=True)
@@ -51,11 +53,14 @@ class PodSet:
 
 @dataclass(slots=True)
 class Outline:
-    """What a kind's rule has read from an object: its gang and its pod sets.
+    """The gang and the pod sets that the rule of a workload kind has derived from an object.
 
-    `minimum` defaults to the sum over the pod sets. `gangs` is the number of such gangs that the object has.
-    `annotations` translates fields into the annotations that mean the same. `fields` has values for further fields of
-    `Workload`. `read` has the paths of the scheduling requirements that the rule follows; `unread` reports any others.
+    - `minimum`: the gang's minimum. The default is the sum over the pod sets.
+    - `gangs`: how many such gangs the object has.
+    - `annotations`: annotations that mean the same as fields of the object.
+    - `fields`: values for further fields of `Workload`.
+    - `read`: the paths of the scheduling requirements that the rule honours. The module `unread` reports any other
+      requirements.
     """
 
     pod_sets: list[PodSet] = field(default_factory=list)

@@ -49,8 +49,9 @@ def _at_once(spec: Obj) -> int:
 
 
 def job(obj: Obj) -> Outline:
-    """Return the outline of a Job. It is a gang if it is Indexed and runs all indexes at once, unless its indexes may
-    fail one by one.
+    """Return the outline of a Job.
+
+    A Job is a gang if it is Indexed, runs all indexes at once, and does not let single indexes fail independently.
     """
     spec = mapping(obj, "spec")
     size = _at_once(spec)
@@ -86,7 +87,10 @@ def _spare_failures(obj: Obj) -> int | None:
 
 
 def deadline_of(obj: Obj) -> float:
-    """Return the unix time at which a Job is stopped, or 0. Its deadline counts from when its controller started it."""
+    """Return the unix time at which a Job reaches its `activeDeadlineSeconds`, or 0.
+
+    The deadline counts from the time when the Job controller started the Job.
+    """
     seconds, started = at(obj, "spec.activeDeadlineSeconds"), at(obj, "status.startTime")
     try:
         return datetime.fromisoformat(started).timestamp() + float(seconds)
@@ -199,7 +203,10 @@ def kubeflow_job(obj: Obj) -> Outline:
 
 
 def _restarts_evicted_pods(field: str, replicas: Obj) -> bool:
-    """Return whether training-operator is sure to go on after an eviction. It counts a terminating pod as failed."""
+    """Return whether training-operator is sure to keep a job running after one of its pods is evicted.
+
+    The operator counts a terminating pod as failed.
+    """
     default = _RESTART_POLICIES.get(field)
     policies = (text(part, "restartPolicy") or default for part in replicas.values())
     return default is not None and all(policy in ("OnFailure", "Always") for policy in policies)

@@ -15,8 +15,10 @@ _EQUAL_PRIORITY: Obj = {"namespaceSelector": {}, "matchLabelKeys": [keys.JOBSET_
 
 
 def pod_of(source: kinds.Source, namespace: str, owner: str, gang: str, role: Role, template: Obj, number: int) -> Obj:
-    """Return metadata and spec of a role's pod, with what its operator adds. `gang` is the index of the replica, for an
-    owner with several gangs. The result shares values with the template."""
+    """Return the metadata and spec of one pod of a role, including what the workload's operator adds.
+
+    For an owner with several gangs, `gang` is the index of the pod's gang. The result shares values with `template`.
+    """
     pod = _Pod(template)
     pod.labels |= {name: value for name, value in ((source.role_label, role.name), (source.label, owner)) if name}
     if source is kinds.JOB_SET:

@@ -9,10 +9,15 @@ from vcsched.kube.workloads.outline import FieldError
 
 
 def queue_of(of_pods: Iterable[str | None], chain: Sequence[Workload], default: str) -> str:
-    """Return the first queue that is named: by a group of another API, by the pods, by the owners upwards, or by
-    `default`, which is the namespace's. `chain` has the group and the owners, nearest first.
+    """Return the queue that a job asks for. The first of these that names a queue decides:
 
-    Raises `FieldError` if the pods decide and name different queues.
+    - a pod group of an API other than Volcano's;
+    - the pods (`of_pods`);
+    - the owners, nearest first;
+    - `default`, the namespace's default queue.
+
+    `chain` has the pod group and the owners, nearest first. Raises `FieldError` if the pods decide and name different
+    queues.
     """
     inherited = [each.metadata.annotations.get(QUEUE_NAME, "") for each in chain]
     if chain and inherited[0] and BY_NAME[chain[0].source].family == GROUPS:

@@ -18,7 +18,7 @@ _DEEPEST = 8  # owners may form a cycle
 
 
 class Ref(NamedTuple):
-    """A reference to an object; `uid` is "" where a label names it."""
+    """A reference to an object. `uid` is "" if the reference comes from a label."""
 
     name: Name
     uid: str = ""
@@ -40,7 +40,7 @@ def has_role(meta: ObjectMeta) -> bool:
 
 
 def group_of(pod: Pod) -> Ref | None:
-    """Return the group of another API that a pod names."""
+    """Return the pod group that a pod names in an API other than Volcano's."""
     spec, meta = pod.spec, pod.metadata
     if spec.scheduling_group is not None and spec.scheduling_group.pod_group_name:
         return Ref((POD_GROUP.name, meta.namespace, spec.scheduling_group.pod_group_name))
@@ -77,7 +77,9 @@ def owner_in(namespace: str, uid: str, by_uid: Mapping[str, Workload]) -> Worklo
 
 
 def controllers_of(meta: ObjectMeta, by_uid: Mapping[str, Workload]) -> list[Workload]:
-    """Return the known controller of an object and its controllers, nearest first."""
+    """Return the chain of an object's known controllers, nearest first: its controller, that controller's controller,
+    and so on.
+    """
     chain: list[Workload] = []
     while len(chain) < _DEEPEST and (owner := owner_in(meta.namespace, controller_uid(meta), by_uid)) is not None:
         chain.append(owner)

@@ -1,7 +1,8 @@
 """What a pod of a Job with `backoffLimitPerIndex` says about the earlier pods of its index.
 
-The Job controller counts their ignored failures in an annotation, from which it computes its back-off. The retry
-controller raises that number until its verdict and then resets it, so the number alone proves no earlier pod.
+The Job controller counts the ignored failures of an index in an annotation, and computes its back-off from that count.
+vcsched's retry controller raises the count temporarily, until it has decided whether a failure was the pod's own. So
+the count alone does not prove that an earlier pod existed.
 """
 
 from vcsched.kube import keys

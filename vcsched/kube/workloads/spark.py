@@ -61,7 +61,11 @@ def _under(conf: Obj, prefix: str) -> Obj:
 
 
 def _containers(app: Obj, conf: Obj, role: str, part: Obj) -> list[Obj]:
-    """Return Spark's container and the sidecars. Spark takes the template's container of its name, or the first."""
+    """Return the containers of a driver or executor pod: Spark's own container, and then the sidecars.
+
+    Spark builds its container from the template's container named `spark-kubernetes-<role>`, or else from the
+    template's first container.
+    """
     name = f"spark-kubernetes-{role}"
     main, *others = sorted(items(part, "template.spec.containers"), key=lambda each: each.get("name") != name) or [{}]
     limits = {"memory": f"{_memory_mib(app, conf, role)}Mi"} | _devices(_under(conf, f"{role}.resource."))

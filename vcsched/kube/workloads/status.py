@@ -22,8 +22,11 @@ _PHASE_FIELDS = ("status.phase", "status.state.phase", "status.jobDeploymentStat
 
 
 class Status(NamedTuple):
-    """The status that a workload reports. `state` is "" while it is active, and `ended` is the end time as written in
-    the object. With `is_early`, the outcome is decided but the controller still waits for pods to terminate.
+    """The status that a workload reports.
+
+    - `state`: "" while the workload is active.
+    - `ended`: the end time, as written in the object.
+    - `is_early`: the outcome is decided, but the controller still waits for pods to terminate.
     """
 
     state: str = ""
@@ -59,9 +62,12 @@ def by_convention(obj: Obj) -> Status:
 
 
 def vcjob(obj: Obj) -> Status:
-    """Return the status of a vcjob. An abort by a Command counts as suspended, and a termination by a Command as
-    cancelled. Either counts as failed if the vcjob's own policy caused it. If a client has written the phase Aborted
-    itself, the vcjob counts as cancelled.
+    """Return the status of a vcjob.
+
+    - Aborted by a Command: suspended.
+    - Terminated by a Command: cancelled.
+    - Aborted or terminated by the vcjob's own policy: failed.
+    - Phase Aborted written directly by a client: cancelled.
     """
     said = mapping(obj, "status.state")
     phase = text(said, "phase")
@@ -127,7 +133,10 @@ def tekton_run(obj: Obj) -> Status:
 
 
 def is_driver(labels: Mapping[str, str]) -> bool:
-    """Return whether a pod is a Spark driver. An application of `spark-submit` has no object, and ends as that pod."""
+    """Return whether a pod is a Spark driver.
+
+    An application started with `spark-submit` has no object of its own, and ends when its driver pod ends.
+    """
     return labels.get(keys.SPARK_ROLE) == "driver"
 
 

@@ -39,7 +39,10 @@ def summary_of(obj: Obj, status: Status, suspend: str, pod_sets: list[PodSet]) -
 
 
 def limit_of(parts: list[Obj]) -> int:
-    """Return the longest `spec.activeDeadlineSeconds` of some objects or pod templates; 0 if one has none."""
+    """Return the longest `spec.activeDeadlineSeconds` among some objects or pod templates.
+
+    Return 0 if any of them has no deadline.
+    """
     limits = [at(each, "spec.activeDeadlineSeconds") for each in parts]
     return max(limits, default=0) if all(type(each) is int and each > 0 for each in limits) else 0
 
@@ -57,13 +60,14 @@ def user_in(obj: Obj) -> str:
 
 
 def is_array(job: Obj) -> bool:
-    """Return whether the tasks of a Job run in turns or may fail one by one."""
+    """Return whether a Job is an array: its tasks do not all run at once, or they may fail independently."""
     return bool(_progress(job)[0])
 
 
 def _progress(obj: Obj) -> tuple[str, int]:
-    """Return a text about an array's progress, and the number of its tasks that have not started yet. Return ("", 0) if
-    the Job is not an array, whose tasks run in turns or may fail one by one.
+    """Return a text about an array's progress, and the number of its tasks that have not started yet.
+
+    Return ("", 0) if the Job is not an array (see `is_array`).
     """
     try:
         tasks, at_once = count(obj, "spec.completions", 0), count(obj, "spec.parallelism", 1)

@@ -1,6 +1,7 @@
 """The annotation in which the vcjob controller tells the scheduler of tasks that wait for others (`dependsOn`).
 
-It is on the PodGroup, so it arrives together with the minima that it qualifies, and other vcjobs cost nothing.
+The annotation is on the PodGroup, so it arrives together with the minimums that it refers to. Vcjobs without
+`dependsOn` cause no extra work.
 """
 
 from typing import Annotated, Any
@@ -17,8 +18,10 @@ _LONGEST = 65_536  # bytes; all annotations of an object share one limit
 
 
 class TaskStage(Wire, frozen=True, kw_only=True, omit_defaults=True):
-    """One task of a vcjob in the annotation. `minimum` of its pods belong to the gang, and `pod` is the manifest of the
-    first.
+    """One task of a vcjob, as the annotation describes it.
+
+    - `minimum`: how many of the task's pods belong to the gang.
+    - `pod`: the manifest of the task's first pod.
     """
 
     name: str
@@ -29,8 +32,9 @@ class TaskStage(Wire, frozen=True, kw_only=True, omit_defaults=True):
 
 
 def encode(tasks: list[TaskStage]) -> str:
-    """Return the value of the task stages annotation. The pod manifests are left out if it would be too long
-    with them.
+    """Return the value of the task stages annotation.
+
+    The pod manifests are left out if they would make the value too long.
     """
     raw = msgspec.json.encode(tasks, order="deterministic")
     return (raw if len(raw) <= _LONGEST else msgspec.json.encode([replace(each, pod=None) for each in tasks])).decode()

@@ -1,7 +1,7 @@
-"""Finds the scheduling requirements in a workload that its rule does not read, so that they are reported.
+"""Finds the scheduling requirements in a workload that vcsched ignores, so that they can be reported.
 
-The search goes by names, and so also finds the fields of later versions and of described kinds. It leaves out what
-becomes a part of the pods' spec, which is read from the pods themselves.
+The search goes by field names. So it also works for later API versions and for the kinds in `--workload-kinds`. Fields
+that are copied into the pods' spec are left out, because the scheduler sees those on the pods.
 """
 
 from collections.abc import Collection, Iterable
@@ -23,8 +23,10 @@ _MOST_NAMED = 5
 
 
 def note_on(obj: Obj, read: Collection[str]) -> str:
-    """Return a sentence that names the unread requirements of an object, or "". `read` has the paths of the fields
-    that its rule follows."""
+    """Return a sentence that names the scheduling requirements of an object that vcsched ignores, or "".
+
+    `read` has the paths of the fields that vcsched honours.
+    """
     found: list[str] = []
     for part in "metadata", "spec":
         _search(obj.get(part), part, found, _DEEPEST)

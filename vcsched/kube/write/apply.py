@@ -57,8 +57,10 @@ class WriteResult(NamedTuple):
 class Applier:
     """Makes single attempts at writes; the `Writer` handles retries.
 
-    `known` has the reflectors' objects by kind, and may lack kinds. `record` takes Events, and `try_s` is the timeout
-    of one request. `replied` completes the pod in the response to a write, as the pod watch would.
+    - `known`: the watched objects, by kind. Some kinds may be missing.
+    - `record`: called with each Event to send.
+    - `try_s`: the timeout of one request.
+    - `replied`: completes the pod in a write's response, as the pod watch would.
     """
 
     def __init__(
@@ -158,9 +160,10 @@ class Applier:
         return WriteResult(True, status)
 
     async def _evict(self, job: PendingWrite, evict: Evict) -> WriteResult:
-        """Write the eviction's conditions, and then delete the pod. A pod that is already gone counts as evicted. If
-        `DisruptionTarget` cannot be written, the pod is not deleted, since a Job would count it as failed by its own
-        fault.
+        """Write the eviction's conditions, and then delete the pod.
+
+        A pod that is already gone counts as evicted. If `DisruptionTarget` cannot be written, the pod is not deleted,
+        since a Job would count the deletion as an ordinary failure of the pod.
         """
         if evict.lost_node and await self._is_ready(evict.lost_node):
             return WriteResult(False, 409, f"node {evict.lost_node} is ready again")
@@ -194,9 +197,11 @@ class Applier:
         return all(each.get("status") == "True" for each in conditions if each.get("type") == keys.POD_READY)
 
     async def _fail_if_kept(self, evict: Evict) -> None:
-        """Set the phase Failed on a force-deleted pod that a finalizer keeps, because a Job replaces only ended pods.
-        Pods without a finalizer are already gone, so other controllers never mistake that phase for a failure of the
-        program.
+        """Set the phase Failed on a force-deleted pod that still exists because of a finalizer. A Job replaces only
+        pods that have ended.
+
+        A pod without a finalizer is already gone and never gets this phase. So other controllers cannot mistake the
+        eviction for a failure of the program.
         """
         path = self._pods.path(evict.namespace, evict.name, "status")
 

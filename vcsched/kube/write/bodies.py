@@ -53,8 +53,8 @@ def pod_failed(uid: str) -> bytes:
 def pod_patch(write: PodStatus | Evict, seen: Pod | None, now: str) -> bytes:
     """Return a strategic merge patch of a pod's status. Conditions merge by type, so those of other writers stay.
 
-    `seen` is the last known state of the pod. A transition time is written only if the condition's status differs from
-    that in `seen`, which also supplies `observedGeneration`.
+    `seen` is the last known state of the pod, and supplies `observedGeneration`. A transition time is written only if
+    the condition has a different status in `seen`.
     """
     before = {c.type: c.status for c in seen.status.conditions} if seen is not None else {}
     conditions = []

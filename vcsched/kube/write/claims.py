@@ -38,7 +38,10 @@ class ObsoleteError(Exception):
 
 
 def _encode(obj: Raw) -> bytes:
-    """Return JSON as the API server formats it, so that an allocation stays equal when a driver patches the status."""
+    """Encode JSON exactly as the API server formats it.
+
+    A driver's patch of the status reformats the allocation, and the allocation must stay byte for byte the same.
+    """
     text = msgspec.json.encode(obj, order="sorted")
     for character in "<>&\u2028\u2029":
         text = text.replace(character.encode(), b"\\u%04x" % ord(character))
@@ -104,8 +107,11 @@ async def _protected(client: Client, write: ReserveClaim, try_s: float) -> Raw:
 
 
 async def _append(client: Client, raw: Raw, addition: bytes, subresource: str, try_s: float) -> bytes:
-    """Add list entries to a claim and keep all its other bytes. `raw` is the claim with these entries, and `addition`
-    has them in protobuf. Returns the claim. The write conflicts if the claim has changed since `raw` was read."""
+    """Append list entries to a claim without changing any of its other bytes, and return the updated claim.
+
+    `raw` is the claim with the new entries already added. `addition` has the same entries in protobuf. The write
+    conflicts if the claim has changed since `raw` was fetched.
+    """
     metadata = raw["metadata"]
     path = partial(_CLAIMS.path, metadata["namespace"], metadata["name"])
     stored = await client.request("GET", path(), timeout_s=try_s, accept=f"{protobuf.CONTENT_TYPE}, {JSON}")
@@ -144,8 +150,10 @@ def _extended(write: ReserveClaim) -> Raw:
 
 
 async def _tell_pod(client: Client, write: ReserveClaim, try_s: float) -> None:
-    """Write on a pod which request serves which container, for the kubelet. Raises `ObsoleteError` if the API server
-    drops that, because the pod would then start without its devices."""
+    """Write to a pod's status which request of the claim serves which container. The kubelet needs this mapping.
+
+    Raises `ObsoleteError` if the API server drops the mapping, because the pod would then start without its devices.
+    """
     name, uid = write.pods[0]
     mappings = [
         {"containerName": container, "resourceName": resource, "requestName": request}

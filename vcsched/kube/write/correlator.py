@@ -1,10 +1,14 @@
-"""Which Events are sent: repeated ones are counted, many similar ones are combined, and excessive ones are dropped.
+"""Decides which Events are sent. Repeated Events are counted, similar ones are combined, and excessive ones are
+dropped.
 
-The behaviour users know from Kubernetes' own components (spec 02 §17), kept as values without I/O:
+The behaviour is that of Kubernetes' own components (spec 02 §17). No I/O here.
 
-- an Event that was recorded before raises the count of its series; - from the tenth different message of one (object,
-type, reason) within ten minutes on, all go to one series whose message begins with "(combined from similar events): ";
-- an object may cause 25 Events of one type at once, then one in five minutes, so warnings never displace `Scheduled`.
+- A repeat of an earlier Event raises the count of that Event's series.
+- Events are similar if they have the same object, type and reason. The tenth different message within ten minutes
+  starts a combined series, which also takes all later similar Events. Its message begins with "(combined from similar
+  events): ".
+- An object may cause 25 Events of one type at once, and then one every five minutes. The limit is per type, so warnings
+  never displace `Scheduled`.
 """
 
 import time
@@ -27,7 +31,7 @@ _Key = tuple[Reference, str, str]
 class Series:
     """One Event object in the API server, with the number of its occurrences.
 
-    `told` is the count that the API server has, or 0 until the object is created.
+    `told` is the count that is stored in the API server, or 0 until the Event object is created.
     """
 
     __slots__ = ("about", "count", "first", "last", "message", "name", "reason", "told", "tries", "type")

@@ -77,7 +77,10 @@ class Recorder:
         self._waiting.clear()
 
     async def send_one(self) -> bool:
-        """Send the series of Events that has waited longest. Return False if none waits or the fence is shut."""
+        """Send the series of Events that has waited longest.
+
+        Return False if no series waits, or if API requests are blocked.
+        """
         if not self._waiting:
             return False
         series = self._waiting.popleft()

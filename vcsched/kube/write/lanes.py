@@ -45,9 +45,10 @@ _LANES: dict[type, int] = {
 class PendingWrite:
     """A write that has not finished, with the state that its next attempt needs.
 
-    `numbers` are those of the messages that were merged into it. `unsure` means that an earlier attempt may have
-    succeeded without a response. `stale` means that the object must be read again first. `marked` means that an
-    eviction's conditions have been written.
+    - `numbers`: the numbers of the messages that were merged into this write.
+    - `unsure`: an earlier attempt may have succeeded without a response.
+    - `stale`: the object must be fetched again before the next attempt.
+    - `marked`: the conditions of an eviction have been written.
     """
 
     __slots__ = (
@@ -92,9 +93,7 @@ class Lanes:
         return any(self._ready)
 
     def add(self, message: Write) -> list[PendingWrite]:
-        """Queue a write. Return the waiting status writes that it supersedes, which have been removed from the
-        queue.
-        """
+        """Queue a write. Remove and return the waiting status writes that the new write supersedes."""
         job = PendingWrite(message)
         overtaken: list[PendingWrite] = []
         waiting = self._statuses.get(job.key) if self._statuses else None
@@ -136,15 +135,17 @@ class Lanes:
         return None
 
     def again(self, job: PendingWrite) -> None:
-        """Put a write whose retry pause is over at the front of its queue. Other writes of its object still wait for
-        it.
+        """Put a write back at the front of its queue, after the pause before a retry.
+
+        Other writes of the same object still wait for this write.
         """
         self._ready[job.lane].appendleft(job)
 
     def rival(self, job: PendingWrite) -> PendingWrite | None:
-        """Return the waiting write that supersedes a status write which would have to be retried, or None.
+        """Return the waiting write that makes a retry of the failed status write `job` unnecessary, or None.
 
-        A newer status write of the object can absorb its fields. A bind or an eviction makes it obsolete.
+        A newer status write of the same object can take over the fields of `job`. A bind or an eviction makes `job`
+        obsolete.
         """
         if job.lane != 2:
             return None

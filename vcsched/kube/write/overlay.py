@@ -1,7 +1,7 @@
-"""Sets our fields in the newest version of an object, for a PUT if the role forbids patch, and after a conflict.
+"""Sets vcsched's fields in the newest version of an object, in preparation for a PUT.
 
-Each function changes the raw object in place and says whether anything changed; what is not ours stays as
-it was found (spec 08 §0.1, §2.7).
+A PUT is used after a conflict, and if the RBAC role forbids patches. Each function changes the raw object in place, and
+returns whether anything changed. All other fields stay as they are (spec 08 §0.1, §2.7).
 """
 
 from typing import Any

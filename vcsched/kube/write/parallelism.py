@@ -27,8 +27,9 @@ class Parallelism:
         return int(self._window)
 
     def answered(self, seconds: float, busy: bool) -> None:
-        """Adjust the limit after a response that took `seconds`. It grows only if it was reached (`busy`), since a
-        higher limit would otherwise not help.
+        """Adjust the limit after a response that took `seconds`.
+
+        The limit grows only if it had been reached (`busy`), since otherwise a higher limit would not help.
         """
         if seconds > SLOW_S:
             self._shrink(0.8)

@@ -23,8 +23,9 @@ REVIEW_S = 600.0
 
 
 class Verbs:
-    """Chooses between a request and its fallback by the permissions of our RBAC role. It remembers each missing
-    permission with the time at which that was last confirmed.
+    """Chooses between a request and its fallback by the permissions of our RBAC role.
+
+    It remembers each missing permission, and when the permission was last confirmed to be missing.
     """
 
     def __init__(self, client: Client) -> None:
@@ -44,11 +45,12 @@ class Verbs:
         longer: Callable[[], Awaitable[T]],
         is_proof: Callable[[T], bool] = lambda _: True,
     ) -> T:
-        """Call `direct`, which needs the permission `right`, or the fallback `longer` if the role lacks it, and return
-        the result. Raises `ApiError`.
+        """Send a request or its fallback, depending on the RBAC role, and return the result. Raises `ApiError`.
 
-        `is_proof` says whether a result of `longer` proves that the fallback is permitted. It does not if nothing had
-        to be written.
+        - `direct`: sends the preferred request, which needs the permission `right`.
+        - `longer`: the fallback, used if the role lacks `right`.
+        - `is_proof`: says whether a result of `longer` proves that the fallback is permitted. A result proves nothing
+          if `longer` had nothing to write.
         """
         if await self._lacks(right):
             try:

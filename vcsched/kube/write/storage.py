@@ -20,13 +20,17 @@ def kind_of(write: StorageWrite) -> tuple[type[Object], str]:
 
 
 def lay_into(raw: Raw, write: StorageWrite) -> str:
-    """Apply a write to the current volume or claim in `raw`. Return why that is no longer possible, or ""."""
+    """Apply a write to the current volume or claim in `raw`.
+
+    Return "" on success, or else why the write is no longer possible.
+    """
     return _keep(raw, write) if isinstance(write, KeepVolume) else _select(raw, write)
 
 
 def _keep(raw: Raw, write: KeepVolume) -> str:
-    """Set the volume's `claimRef`, after which the volume controller binds both. Return why that is not possible, or
-    "".
+    """Set a volume's `claimRef`, so that the volume controller binds the volume to the claim.
+
+    Return "" on success, or else why that is not possible.
     """
     spec = raw.setdefault("spec", {})
     known = spec.get("claimRef")
@@ -47,8 +51,9 @@ def _keep(raw: Raw, write: KeepVolume) -> str:
 
 
 def _select(raw: Raw, write: SelectNode) -> str:
-    """Set the claim's selected node, for which its provisioner then creates a volume. Return why that is not possible,
-    or "".
+    """Set a claim's selected node, so that the provisioner creates a volume for that node.
+
+    Return "" on success, or else why that is not possible.
     """
     known = (raw["metadata"].get("annotations") or {}).get(keys.SELECTED_NODE)
     if raw.get("spec", {}).get("volumeName"):

@@ -1,10 +1,11 @@
 """The writer: sends the writes of the session thread to the API server, with retries.
 
 A bounded pool works through the lanes (binds, evictions, statuses), then through the events. Every write has a deadline
-and ends in exactly one `Wrote` per number. What fails is tried again by its cause: 429 after the time the server asks
-for, conflicts on the fresh object, a lost response after checking the outcome; what cannot succeed ends at once. A
-write that pauses does not occupy the pool. After a failed bind, the unsent binds of the same gang are held back, since
-the gang would start incomplete (docs/design.md#writes).
+and ends in exactly one `Wrote` per number. The retry depends on the cause of a failure. After a 429, the writer waits
+as long as the server asks. After a conflict, it fetches the object again. After a lost response, it first checks
+whether the write took effect. A write that cannot succeed ends at once. A write that pauses does not occupy the pool.
+After a failed bind, the unsent binds of the same gang are held back, since the gang would start incomplete
+(docs/design.md#writes).
 
 All methods but `wake` belong to the I/O loop.
 """

@@ -1,8 +1,8 @@
 """The HTTP side of the simulator: requests to registry calls, objects to answers.
 
-One handler serves every path, without a router or middlewares: tests and benchmarks bind many pods, and time spent
-here is missing for the scheduler on the same machine. It speaks JSON only. Server-side apply is answered with 415,
-for which kubectl prints an explanation.
+One handler serves every path, without a router or middlewares: tests and benchmarks bind many pods, and the simulator
+competes with the scheduler for CPU time. It speaks JSON only. Server-side apply is answered with 415, for which kubectl
+prints an explanation.
 """
 
 import asyncio

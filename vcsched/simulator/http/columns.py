@@ -92,7 +92,7 @@ def _since_at(path: str) -> Callable[[Obj], str | None]:
 def _ready(obj: Obj) -> str:
     """Return a pod's READY cell, such as "1/1".
 
-    Pods that were loaded as running lack container statuses, so use their Ready condition.
+    Pods that were loaded as running have no container statuses, so their Ready condition is used instead.
     """
     boxes = len(obj["spec"].get("containers", ()))
     status = obj.get("status", {})

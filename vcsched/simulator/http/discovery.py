@@ -138,7 +138,10 @@ def _verbs(subresource: str) -> list[str]:
 
 
 def _api_of(kind: str) -> dict[str, str]:
-    """Group and version of a subresource's kind where they differ from the resource's."""
+    """Return the API group and version of a subresource's kind, such as `autoscaling/v1` for Scale.
+
+    The result is empty if they are those of the parent resource.
+    """
     groups = {"Scale": ("autoscaling", "v1"), "Eviction": ("policy", "v1")}
     return dict(zip(("group", "version"), groups[kind], strict=True)) if kind in groups else {}
 

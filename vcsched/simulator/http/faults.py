@@ -1,16 +1,23 @@
-"""Faults on demand: what goes wrong between a client and a real API server, when and as often as wanted.
+"""Fault injection: simulates what can go wrong between a client and a real API server.
 
-A fault names the requests it hits (verb and resource patterns), what happens to them, and how often: the
-first `count` hits after `after`, or each with a `probability` from a seeded generator. Set from Python
-(`Faults.add`) or over HTTP at `/simulator/faults`:
+A fault is a rule. Patterns for the verb and the resource select the requests. The rule skips the first `after` matching
+requests and affects the next `count`. With a `probability` below 1, it affects a request only by chance, using a seeded
+generator. Add rules from Python (`Faults.add`), or over HTTP at `/simulator/faults`:
 
     POST   {"verb": "create", "resource": "pods/binding", "code": 429, "retry_after_s": 2, "count": 5}
     POST   {"verb": "watch", "resource": "pods", "action": "cut"}
     GET    the faults with their hit counts        DELETE  all of them
 
-Actions: `error` answers with `code`; `lost` does the work and closes the connection without an answer; `latency`
-waits `seconds` first; for watches `cut` ends the stream without a final chunk, `stall` sends nothing for `seconds`,
-`gone` sends the 410 error event. These three hit open streams at once.
+The actions are:
+
+- `error`: answer with the status `code`.
+- `lost`: carry out the request, and close the connection without an answer.
+- `latency`: wait `seconds` before handling the request.
+- `cut`: end a watch without a final chunk.
+- `stall`: send nothing on a watch for `seconds`.
+- `gone`: send the 410 error event on a watch.
+
+The last three also affect watches that are already open.
 """
 
 import random
@@ -59,7 +66,7 @@ class Faults:
         return fault
 
     def clear(self) -> None:
-        """Lift all rules."""
+        """Remove all fault rules."""
         self._faults.clear()
         self.active = False
 
@@ -69,7 +76,7 @@ class Faults:
     def hit(self, verb: str, resource: str, namespace: str, name: str, *, watch: bool = False) -> Fault | None:
         """Return the first fault rule that applies to a request, and count the hit.
 
-        With `watch`, consider only the actions on open streams.
+        With `watch`, consider only the rules whose action applies to an open watch (`cut`, `stall`, `gone`).
         """
         for fault in self._faults:
             if watch != (fault.action in WATCH_ACTIONS):

@@ -1,8 +1,8 @@
-"""Bodies in Kubernetes' protobuf form, which kubectl's typed commands send (`create namespace`, `drain`).
+r"""Bodies in Kubernetes' protobuf form, which kubectl's typed commands send (`create namespace`, `drain`).
 
-Everything else speaks JSON, and so do all answers. A body is the magic `k8s\\0` and an `Unknown` message with
-the kind's name and its own message. The kinds below are those such commands make; the field numbers are those
-of the published `generated.proto` files.
+Everything else speaks JSON, and so do all answers. A body is the magic `k8s\0` and an `Unknown` message with the kind's
+name and its own message. The kinds below are the ones that those commands send; the field numbers are those of the
+published `generated.proto` files.
 """
 
 import base64

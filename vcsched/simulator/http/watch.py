@@ -1,8 +1,9 @@
 """Watches: the changes of a kind as a stream of lines, from a version on.
 
 A stream holds no queue of its own. It remembers the last version it sent and reads the store's history, so a slow
-reader costs no memory. If it falls too far behind, it gets 410, as from the real server. The lines are the bytes the
-store keeps; with a selector an object that comes into view is ADDED and one that leaves it DELETED.
+reader costs no memory. If it falls too far behind, it gets 410, as from the real server. The lines are the encoded
+bytes from the store. With a selector, an object that starts to match is sent as ADDED, and an object that stops
+matching as DELETED.
 """
 
 import asyncio

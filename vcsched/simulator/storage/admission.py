@@ -1,7 +1,8 @@
 """What the API server itself writes into objects when they are created or changed.
 
-Defaults, the parts a client may not set, the value of a priority class. It validates little on purpose: tests need
-invalid objects to reach the scheduler, and the end-to-end tests use a real API server for the rest.
+This module fills in defaults, the fields that a client may not set, and the value of a priority class. It validates
+little on purpose: tests need invalid objects to reach the scheduler, and the end-to-end tests use a real API server for
+the rest.
 """
 
 import re

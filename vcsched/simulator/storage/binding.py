@@ -7,7 +7,7 @@ from vcsched.simulator.storage.store import Obj
 
 
 def bound(pod: Obj, binding: Obj, now: str) -> Obj:
-    """Return a copy of a pod that is bound to the binding's node and has its annotations.
+    """Return a copy of a pod, with the node and the annotations from `binding`.
 
     Raises ApiError if the pod cannot be bound.
     """

@@ -25,7 +25,10 @@ def definitions() -> tuple[Obj, ...]:
 
 
 def defaults_of(schema: Obj) -> Obj:
-    """Return the part of a schema that leads to defaults, so that a write does not visit the other fields."""
+    """Return a schema reduced to the fields that have defaults, and their parents.
+
+    A write then need not visit the other fields.
+    """
     found = {"default": schema["default"]} if "default" in schema else {}
     fields = {name: inner for name, field in schema.get("properties", {}).items() if (inner := defaults_of(field))}
     if fields:
@@ -36,7 +39,10 @@ def defaults_of(schema: Obj) -> Obj:
 
 
 def fill_defaults(schema: Obj, value: Any) -> None:
-    """Give missing and null fields their defaults, in place. A missing object is not created for its fields' sake."""
+    """Give missing and null fields their defaults, in place.
+
+    A missing nested object is not created, even if its fields have defaults.
+    """
     if isinstance(value, list) and "items" in schema:
         for item in value:
             fill_defaults(schema["items"], item)

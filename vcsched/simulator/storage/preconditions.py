@@ -19,7 +19,10 @@ def check_uid(plural: str, group: str, name: str, was: Obj, uid: str | None) -> 
 
 
 def check_update(resource: Resource, was: Obj, given: Obj, *, patch: bool) -> None:
-    """Raise ApiError unless an update's metadata `given` has the name, uid and version of the stored metadata `was`."""
+    """Raise ApiError unless an update has the same name, uid and resourceVersion as the stored object.
+
+    `given` is the update's metadata, and `was` is the stored metadata.
+    """
     name = was["name"]
     if given.get("name", name) != name:
         raise ApiError(400, f"the name of the object ({given['name']}) does not match the name on the URL ({name})")
@@ -36,7 +39,10 @@ def check_update(resource: Resource, was: Obj, given: Obj, *, patch: bool) -> No
 
 
 def check_delete(resource: Resource, was: Obj, wanted: Obj) -> None:
-    """Raise ApiError 409 if the stored metadata `was` does not meet a deletion's preconditions `wanted`."""
+    """Raise ApiError 409 if the stored object does not meet the preconditions of a deletion.
+
+    `wanted` has the preconditions, and `was` is the stored metadata.
+    """
     check_uid(resource.plural, resource.group, was["name"], was, wanted.get("uid"))
     version = wanted.get("resourceVersion")
     if version and version != was["resourceVersion"]:

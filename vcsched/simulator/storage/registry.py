@@ -84,9 +84,9 @@ class Registry:
     # ---------------------------------------------------------------- create
 
     def load(self, obj: Obj) -> Version:
-        """Put an object as it is, with its uid, creation time and status, as if it had always been there.
+        """Store an object unchanged, including its uid, creation time and status, as if it had always existed.
 
-        ApiError if it has no name or its kind is not served.
+        Raises ApiError if the object has no name or its kind is not served.
         """
         obj = msgspec.json.decode(msgspec.json.encode(obj))  # a copy, since the caller may change its object
         meta = obj.get("metadata") if isinstance(obj, dict) else None
@@ -174,8 +174,9 @@ class Registry:
     ) -> Version:
         """Replace an object with `change(object)`. `change` must not modify its argument.
 
-        With the `subresource` "status", only the status is written. Otherwise everything else is, if the kind has a
-        status subresource. A resourceVersion in the new object must be the current one.
+        If `subresource` is "status", only the status is written. Otherwise the whole object is written, except that a
+        kind with a status subresource keeps its old status. A resourceVersion in the new object must be the current
+        one.
         """
         old = self.get(resource, namespace, name)
         new = change(old.obj)
@@ -253,9 +254,10 @@ class Registry:
     # ---------------------------------------------------------------- delete
 
     def delete(self, resource: Resource, namespace: str, name: str, options: Obj) -> Version:
-        """Delete by `DeleteOptions`; returns the last version, or the one marked for deletion.
+        """Delete an object according to the `DeleteOptions` in `options`.
 
-        Pods on a node are marked and left to the kubelet stand-in; objects with finalizers wait for those.
+        Return the object's last version, or the version that is marked for deletion. A pod on a node is only marked,
+        and the simulated kubelet removes it. An object with finalizers stays until the finalizers are removed.
         """
         old = self.get(resource, namespace, name)
         was = old.obj["metadata"]

@@ -147,7 +147,7 @@ BY_KIND: dict[tuple[str, str], Resource] = {(r.api_version, r.kind): r for r in 
 def defined_by(definition: Obj) -> list[Resource]:
     """Return the resources that a CustomResourceDefinition adds, one for each served version.
 
-    They share one table, and have no schema.
+    All versions share one table in the store, and have no schema.
     """
     spec = definition.get("spec") or {}
     found = [_resource(spec, version) for version in spec.get("versions") or () if version.get("served")]

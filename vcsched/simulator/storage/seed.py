@@ -1,7 +1,7 @@
-"""The objects that every simulated cluster has: namespaces, and the CRDs of what is ours.
+"""The objects that every simulated cluster starts with: the standard namespaces, and the project's CRDs.
 
-The CRDs are for reading (clients look whether they are there, and `kubectl explain` what they say); the kinds
-themselves are in `resources`.
+The CRD objects exist only for clients to fetch, for example to check that they are installed, or for `kubectl explain`.
+The module `resources` defines which kinds are served.
 """
 
 from vcsched.simulator.storage.definitions import definitions

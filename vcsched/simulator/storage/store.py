@@ -40,7 +40,8 @@ class Version:
 class Change:
     """One watch event in a table's history.
 
-    `version` is the new object (the last one for DELETED), and `old` the previous.
+    - `version`: the object after the change. For DELETED, it is the object's last state.
+    - `old`: the object before the change.
     """
 
     __slots__ = ("_frame", "old", "type", "version")
@@ -134,7 +135,7 @@ class Store:
     def put(self, table: Table, key: str, obj: Obj) -> Version:
         """Store a new version of an object.
 
-        Its resourceVersion is set in place, so `obj` and its metadata must not be shared.
+        The resourceVersion is set in `obj` itself, so `obj` and its metadata must not be shared.
         """
         self.rv += 1
         obj["metadata"]["resourceVersion"] = str(self.rv)

@@ -1,7 +1,7 @@
 """The stand-in for kube-controller-manager, which reconciles ReplicaSets, Deployments, StatefulSets and Jobs.
 
-Each kind has a module whose `settle` function reconciles one object and returns its status. This module calls that
-function after each change of the object or of something that it owns.
+Each kind has a module whose `settle` function reconciles one object and returns its status. This module calls `settle`
+whenever the object changes, or something that the object owns.
 """
 
 import asyncio

@@ -1,9 +1,15 @@
-"""Jobs of `batch/v1`: pods until as many have succeeded as `spec.completions` asks.
+"""The simulated controller of `batch/v1` Jobs: it creates pods until `spec.completions` have succeeded.
 
-As in Kubernetes, a finalizer keeps each pod until its end is counted in the status. A pod that others delete counts as
-failed, unless `spec.podFailurePolicy` ignores it. Failed pods are replaced up to `spec.backoffLimit`, but without the
-real controller's back-off delay. `successPolicy` is not simulated, and of the limits per index only `maxFailedIndexes:
-0`. A deadline is noticed when the Job or a pod changes.
+As in Kubernetes, a finalizer keeps each pod until the pod's end is counted in the Job's status. A pod that somebody
+else deletes counts as failed, unless `spec.podFailurePolicy` ignores it. Failed pods are replaced up to
+`spec.backoffLimit`.
+
+Differences from the real controller:
+
+- There is no back-off delay.
+- `successPolicy` is not simulated.
+- Among the limits per index, only `maxFailedIndexes: 0` is simulated.
+- A deadline is noticed only when the Job or a pod changes.
 """
 
 from collections.abc import Callable, Iterable
@@ -23,10 +29,10 @@ _TRACKING = "batch.kubernetes.io/job-tracking"
 
 
 def settle(registry: Registry, owner: Obj, owned: Callable[[], list[Obj]]) -> Obj:
-    """Reconcile a Job and return its status: count the pods that have ended, or if there are none, create and delete
-    pods.
+    """Reconcile a Job and return its status.
 
-    One call never does both, so that a refused creation cannot lose a count. Counting a pod triggers the next call.
+    If some pods have ended, count them. Otherwise create and delete pods as needed. One call never does both, so that a
+    refused creation cannot lose a count. Counting a pod triggers the next call.
     """
     spec, status = owner["spec"], {"succeeded": 0, "failed": 0, **(owner.get("status") or {})}
     if ended := [pod for pod in owned() if is_tracked(pod) and _has_ended(registry, spec, pod)]:
@@ -66,14 +72,18 @@ def _release(registry: Registry, pod: Obj) -> None:
 
 
 def _waits_for_failure(spec: Obj) -> bool:
-    """Whether a deleted pod is counted and replaced only when it has stopped, and not as soon as it terminates."""
+    """Return whether a Job counts and replaces a deleted pod only after the pod has stopped.
+
+    Otherwise the Job does so as soon as the pod is terminating.
+    """
     return bool(spec.get("podFailurePolicy")) or spec.get("podReplacementPolicy") == "Failed"
 
 
 def _has_ended(registry: Registry, spec: Obj, pod: Obj) -> bool:
     """Return whether a Job should count a pod as ended.
 
-    A deleted pod without a kubelet counts, as Kubernetes' pod collector fails it.
+    A deleted pod without an existing node counts as ended, because Kubernetes' pod garbage collector would mark it as
+    failed.
     """
     if phase(pod) in ENDED:
         return True
@@ -109,7 +119,10 @@ def _is_overdue(spec: Obj, status: Obj, now: str) -> bool:
 
 
 def _scale(registry: Registry, owner: Obj, status: Obj, pods: list[Obj]) -> None:
-    """Bring the number of live pods to what the Job still needs, and mark it Complete if it needs none."""
+    """Create or delete pods until a Job has as many live pods as it still needs.
+
+    If it needs none, mark the Job as Complete.
+    """
     spec, home, now = owner["spec"], owner["metadata"]["namespace"], registry.now()
     live = list(filter(is_live, pods))
     if not status.get("conditions") and _is_overdue(spec, status, now):

@@ -1,13 +1,16 @@
 """The kubelet stand-in: bound pods start after a delay, end when their time is over, and stop when deleted.
 
-A pod's annotation `simulator.vcsched.io/run-seconds` says how long it runs (without it: `run_s`, None is for ever)
-and `…/exit-code` whether it then has Succeeded (0) or Failed. It fails at its `activeDeadlineSeconds`, and waits until
-its claims have volumes. The kubelet runs no containers, and does not check whether the node has room: the scheduler
-under test must do that.
+Two annotations control a pod:
+
+- `simulator.vcsched.io/run-seconds`: how long the pod runs. The default is `run_s`, where None means for ever.
+- `simulator.vcsched.io/exit-code`: 0 makes the pod end as Succeeded, and any other value as Failed.
+
+A pod does not start until its claims have volumes, and fails at its `activeDeadlineSeconds`. The kubelet runs no
+containers, and does not check whether the pod fits the node: the scheduler under test must do that.
 
 A deleted pod first becomes Failed, with terminated containers, and disappears a moment later. Its other conditions
-stay. The kubelet does not add `DisruptionTarget`: the scheduler or the Eviction API sets it, and a plain deletion
-has none.
+stay. The kubelet does not add `DisruptionTarget`: the scheduler or the Eviction API sets it, and a plain deletion has
+none.
 """
 
 import asyncio
@@ -180,7 +183,10 @@ def _exit_code(pod: Obj) -> int:
 
 
 def _stopped(pod: Obj, now: str, *, killed: bool) -> Obj:
-    """Return the status of a deleted pod whose containers have stopped; `killed` if its grace period ran out."""
+    """Return the status of a deleted pod whose containers have stopped.
+
+    `killed` says that the pod's grace period ran out.
+    """
     if pod["status"].get("phase") != "Running":
         return _ended(pod, now, _SIGKILL, "ContainerStatusUnknown")
     return _ended(pod, now, _SIGKILL if killed else _SIGTERM)

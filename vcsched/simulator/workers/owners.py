@@ -9,7 +9,10 @@ from vcsched.simulator.storage.store import Change, Obj, Table
 
 
 class Owners:
-    """An index of the dependents of every uid; deletes them, in the background, when their owner is gone."""
+    """An index of the dependents of each owner, by the owner's uid.
+
+    When an owner is gone, its dependents are deleted in the background.
+    """
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry

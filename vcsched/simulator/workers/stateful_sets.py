@@ -1,7 +1,8 @@
-"""StatefulSets: pods `NAME-0`, `NAME-1` … that keep their names.
+"""The simulated StatefulSet controller. The pods are named `NAME-0`, `NAME-1` and so on, and replacements keep the
+name.
 
-Each waits until the one before runs, unless `podManagementPolicy` is Parallel, which a gang needs. Their claims stay
-when they go.
+Each pod is created only when the previous pod runs. With `podManagementPolicy: Parallel`, which a gang needs, all pods
+are created at once. A pod's claims remain when the pod is deleted.
 """
 
 from collections.abc import Callable

@@ -19,7 +19,10 @@ _MOST = 20  # pods told for each scheduler: who has thousands needs to hear it o
 
 
 class Unserved:
-    """Warns about pods whose scheduler seems absent, because it has not bound or set a condition on any pod."""
+    """Warns about pods whose scheduler seems to be absent.
+
+    A scheduler seems absent if it has neither bound a pod nor set a condition on one.
+    """
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry

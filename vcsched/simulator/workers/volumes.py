@@ -1,11 +1,14 @@
-"""The stand-in for the volume controllers and for every provisioner, which gives claims their volumes.
+"""Simulates the volume controllers and all provisioners, which give claims their volumes.
 
-A claim binds to the volume that names it. Otherwise, if its class binds immediately, it gets the smallest free volume
-that fits, or a new one. If its class waits for a pod, a volume is created once the scheduler has selected a node on the
-claim, in that node's zone.
+A claim gets its volume by the first rule that applies:
 
-The class parameter `seconds` delays the provisioning. The parameter `refuses` makes it fail with that text: the claim
-loses its selected node and gets an event, so that the pod is placed again.
+- If a volume names the claim, the claim binds to that volume.
+- If the claim's class binds immediately, the claim gets the smallest free volume that fits, or a new volume.
+- If the class waits for a pod, a volume is created once the scheduler has selected a node on the claim. The volume is
+  in that node's zone.
+
+The class parameter `seconds` delays the provisioning. The parameter `refuses` makes the provisioning fail with that
+text. The claim then loses its selected node and gets an event, so that the pod is placed again.
 """
 
 import asyncio
@@ -160,8 +163,10 @@ class Volumes:
         self._bind(claim, volume)
 
     def _reach(self, sort: Obj, node: str) -> dict[str, str]:
-        """Return the topology labels of a new volume: the zone of `node`, or else the first topology that the class
-        `sort` allows.
+        """Return the topology labels for a new volume.
+
+        The volume is in the zone of `node`. Without such a node, it gets the first allowed topology of the StorageClass
+        `sort`.
         """
         if node in self._nodes.objects:
             labels = self._nodes.objects[node].obj["metadata"].get("labels", {})
@@ -176,7 +181,10 @@ class Volumes:
         self._put(self._claims, {**claim, "metadata": {**meta, "annotations": notes}})
 
     def _release(self, name: str) -> None:
-        """Release a volume whose claim is gone. A reference without a uid reserves it for a claim to come."""
+        """Release a volume whose claim is gone.
+
+        A volume whose `claimRef` has no uid is left alone, because it is reserved for a future claim.
+        """
         volume = self._volumes.objects[name].obj
         if not volume["spec"].get("claimRef", {}).get("uid"):
             return

@@ -1,6 +1,6 @@
 """Reads a dump of the scheduler's cluster state (`reporting.dump`) as the source of a replay.
 
-A dump has each job with all its pods, including ended ones. The module `objects` turns them into arrivals.
+A dump has each job with all its pods, including ended ones. The module `objects` turns the jobs into arrivals.
 """
 
 from contextlib import suppress

@@ -12,9 +12,10 @@ from vcsched.kube.workloads.kinds import PLUGINS_GROUP
 
 
 def as_podgroup(group: PodGroup, members: list[Pod], roles: Mapping[str, str]) -> Iterator[Object]:
-    """Yield a PodGroup in the place of a derived gang, and its pods as members. `roles` are by uid of the pod.
+    """Yield a Volcano PodGroup that replaces a derived gang, and the gang's pods as members of that PodGroup.
 
-    The name includes the uid, because a workload may be created again under its name.
+    `roles` has the role names by pod uid. The PodGroup's name includes a uid, because a workload may be created again
+    under the same name.
     """
     name = f"{group.metadata.name.replace(':', '-')}-{group.metadata.uid}"
     spec = replace(group.spec, min_member=min(group.spec.min_member, len(members)))
@@ -29,7 +30,10 @@ def as_podgroup(group: PodGroup, members: list[Pod], roles: Mapping[str, str]) -
 
 
 def with_gaps_noted(workload: Workload) -> Workload:
-    """Return the workload without references to unknown resource claims, and with a note on each thing it lacks."""
+    """Return the workload without references to unknown resource claims.
+
+    Add a note for each thing that is missing for a faithful replay.
+    """
     objects = [*workload.cluster, *(each.news.obj for each in workload.changes if isinstance(each.news, Upsert))]
     kinds = (ResourceClaim, ResourceClaimTemplate)
     known = {(type(obj), obj.metadata.namespace, obj.metadata.name) for obj in objects if isinstance(obj, kinds)}

@@ -20,7 +20,7 @@ class TraceTypes:
         self._labels: dict[str, str] = {}  # by `_key`
 
     def add(self, model: str) -> str:
-        """Take in the model of a node, and return it as a label value."""
+        """Register the GPU model of a node, and return the model's name as a label value."""
         label = re.sub(r"[^A-Za-z0-9_.-]+", "-", normalize("NFKC", model))[:_LONGEST_LABEL].strip("-_.")
         return label and self._labels.setdefault(_key(model), label)
 

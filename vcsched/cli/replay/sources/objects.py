@@ -59,9 +59,10 @@ def read(path: Path) -> Workload:
 
 
 def workload_of(name: str, objects: list[Object]) -> Workload:
-    """Split objects into a workload: the cluster with other schedulers' bound pods, and the jobs as arrivals.
+    """Build a replay's `Workload` from Kubernetes objects.
 
-    Of several pods of one name in a group only the first counts, since the others replaced it.
+    The initial cluster includes the bound pods of other schedulers. The jobs become arrivals. If a group has several
+    pods of the same name, only the first counts, since the later pods are its replacements.
     """
     groups = {(obj.metadata.namespace, obj.metadata.name): obj for obj in objects if type(obj) is PodGroup}
     pods: dict[tuple[str, str], dict[str, Pod]] = defaultdict(dict)
@@ -123,8 +124,9 @@ def _lacks_claims(pod: Pod, claims: Container[tuple[str, str]]) -> bool:
 
 
 def _waiting(pod: Pod, claims: Container[tuple[str, str]]) -> Pod:
-    """Return a pod as it was before it was scheduled, without scheduling gates and without the volumes whose claims are
-    not in `claims`.
+    """Return a pod as it was before it was scheduled.
+
+    Scheduling gates are removed, and so are volumes whose claims are not in `claims`.
     """
     volumes = tuple(
         volume

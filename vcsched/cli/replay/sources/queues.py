@@ -65,7 +65,10 @@ def with_queues(workload: Workload, path: Path) -> Workload:
 
 
 def _about_settings(workload: Workload, queues: Mapping[str, Queue]) -> Iterator[str]:
-    """Yield a note for each unreadable setting, and one if there are caps on users but no users."""
+    """Yield a note for each queue setting that cannot be parsed.
+
+    Also yield a note if queues have per-user caps but no job names a user.
+    """
     stated = {name: obj.metadata.annotations for name, obj in queues.items()}
     for name, marks in stated.items():
         yield from (f"Queue {name}: {text}" for text in unreadable_caps(marks) + unreadable_times(marks))

@@ -119,9 +119,9 @@ def read(path: Path) -> Workload:
 
 
 def _with_claims_of(running: Pod | None, pod: Pod, claims: Container[str]) -> Pod:
-    """Return `pod` with the generated ResourceClaims that it had when the recording began.
+    """Return `pod` with the generated ResourceClaims that the pod had when the recording began.
 
-    `running` is the pod as it ran then, or None. Only claims whose keys are in `claims` are named.
+    `running` is the pod's state at that time, or None. Only claims whose keys are in `claims` are included.
     """
     statuses = running.status.resource_claim_statuses if running is not None else ()
     known = tuple([each for each in statuses if f"{pod.metadata.namespace}/{each.resource_claim_name}" in claims])
@@ -136,8 +136,10 @@ def _gaps_before_format_3(objects: Iterable[Object], running: dict[str, Pod]) ->
 
 
 def _note_gang(gangs: dict[str, Gang], seen: Gang) -> None:
-    """Merge a recorded line into `gangs`: keep all pods of the derived gang, and its PodGroup from when the last pod
-    arrived.
+    """Merge one recorded state of a derived gang into `gangs`.
+
+    The gang accumulates all pods that were ever seen. Its PodGroup is the version that was recorded when the last new
+    pod arrived.
     """
     known = gangs.setdefault(seen.group.metadata.uid, seen)
     if not seen.roles.keys() <= known.roles.keys():

@@ -1,4 +1,7 @@
-"""A delimited file as rows of named cells: its separator, its header, and which column has which role."""
+"""Parses a delimited file, such as CSV, into rows.
+
+It detects the separator and the header, and assigns each column a `Role`, that is a meaning.
+"""
 
 import csv
 import difflib
@@ -22,10 +25,11 @@ _TOTAL = re.compile(r"(grand |sub)?(totals?|sum|summe|gesamt|average|mean)\b:?",
 
 
 class Role(NamedTuple):
-    """A meaning that a column of a table can have, with the titles that stand for it.
+    """A meaning that a column of a table can have, such as the submit time.
 
-    `names` are separated by spaces, the preferred one first. If no column has the role, a column whose title contains a
-    word of `hints` is refused, since it was probably meant.
+    - `names`: the column titles that have this meaning, separated by spaces, with the preferred title first.
+    - `hints`: words that suggest a mistaken title. If no column has this role but some title contains one of these
+      words, the file is refused.
     """
 
     names: str

@@ -15,8 +15,8 @@ def is_sinfo(sheet: Sheet) -> bool:
 
 
 def check_name(sheet: Sheet, row: Row) -> None:
-    """Raise `SourceError` if a row stands for several nodes, because sinfo then gives only the amounts of
-    the smallest.
+    """Raise `SourceError` if a row stands for several nodes, because sinfo then reports only the amounts of the
+    smallest node.
     """
     if re.search(r"[\[,]", sheet.text(row, "name")):
         raise sheet.error(row, "name", f"give each node a line of its own (use {COMMAND})")

@@ -26,7 +26,7 @@ def is_sacct(sheet: Sheet) -> bool:
 
 
 def check_columns(sheet: Sheet) -> None:
-    """Raise `SourceError` if the columns do not say what a job used, or say it both per job and per pod."""
+    """Raise `SourceError` if the columns do not give a job's resources, or give them both per job and per pod."""
     for role in ("pods", "cpu", "memory", "gpu"):
         if role in sheet.columns:
             title = sheet.columns[role].title

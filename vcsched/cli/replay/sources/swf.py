@@ -1,6 +1,8 @@
-"""The Standard Workload Format 2.2 of the Parallel Workloads Archive: a job a line, eighteen numbers, -1 for unknown.
+"""The Standard Workload Format 2.2 of the Parallel Workloads Archive. Each line is a job with 18 numbers; -1 means
+unknown.
 
-Its processors become CPUs of equal nodes, as its header says: `MaxNodes`, `MaxProcs`. A job's queue is its field 15.
+The processors become the CPUs of identical nodes, according to `MaxNodes` and `MaxProcs` in the file's header. Field 15
+gives a job's queue.
 """
 
 import math

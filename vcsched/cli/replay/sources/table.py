@@ -1,7 +1,7 @@
-"""Traces in delimited text: a file of jobs, and one of nodes beside it or named.
+"""Reads traces in delimited text, such as CSV. A trace is a file of jobs and a file of nodes.
 
-Columns are known by their names: plain ones, those of Slurm's `sacct -P` and `sinfo -N`, and those of Alibaba's
-cluster-trace-gpu-v2023.
+The user names the file of nodes, or it lies next to the file of jobs. Columns are recognised by their titles. Plain
+titles are known, and so are those of Slurm's `sacct -P` and `sinfo -N` and of Alibaba's cluster-trace-gpu-v2023.
 """
 
 import math

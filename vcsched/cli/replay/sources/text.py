@@ -21,8 +21,8 @@ def text_of(path: Path, errors: str = "strict") -> str:
 def lines_of_table(path: Path) -> list[str]:
     """Return the lines of a CSV or SWF file. Raises `SourceError`.
 
-    Spreadsheets save names in the computer's code page. Such a byte is shown as its escape, so that different names
-    stay different and none is taken for another letter.
+    Spreadsheets may save names in a local code page instead of UTF-8. A byte that is not valid UTF-8 is shown as an
+    escape. So different names stay different, and no byte is mistaken for another letter.
     """
     text = text_of(path, "backslashreplace")
     if text.startswith("PK\x03\x04"):
@@ -31,7 +31,10 @@ def lines_of_table(path: Path) -> list[str]:
 
 
 class Remarks:
-    """The lines of a file that were skipped or read by an assumption, grouped by what happened to them."""
+    """The lines of a file that were skipped, or that could be parsed only by making an assumption.
+
+    They are grouped by the remark that applies to them.
+    """
 
     def __init__(self, path: Path) -> None:
         self._name = path.name

@@ -41,7 +41,7 @@ _NAMED_MONTH = [
 class Values:
     """A parser for the cells of one file.
 
-    It infers the file's decimal mark and the order of day and month from the cells that can be read in only one way.
+    It infers the file's decimal mark and the order of day and month from the cells that are unambiguous.
     """
 
     def __init__(self, cells: Iterable[str], delimiter: str) -> None:

@@ -18,9 +18,10 @@ ENTRY_BYTES = 64  # about the JSON around the names and values of one variable o
 
 @dataclass(frozen=True, slots=True)
 class Companion:
-    """An object that a job plugin needs beside the pods, such as a Service.
+    """An object that a job plugin needs in addition to the pods, such as a Service.
 
-    `data` is updated when the job's replicas change. `generate` adds data only once, at creation.
+    - `data`: is updated when the job's replicas change.
+    - `generate`: returns further data. It is called only once, when the object is created.
     """
 
     resource: Resource
@@ -33,7 +34,8 @@ class Companion:
 class Flags:
     """The arguments of a plugin, in Go's syntax: `--name=value`, `--name value`, or `--name` for true.
 
-    `ignored` describes those that could not be used. It names flags but no values, which may be keys.
+    `ignored` describes the arguments that could not be used. It gives flag names but no values, because a value may be
+    a secret key.
     """
 
     def __init__(self, defaults: Mapping[str, Value], arguments: Iterable[str]) -> None:
@@ -92,11 +94,11 @@ class Plugin:
         raise NotImplementedError
 
     def data_bytes(self) -> int:
-        """Return the size of the host lists in `companions`, without building them."""
+        """Return the size in bytes of the host lists in `companions`, without building the lists."""
         return 0
 
     def container_bytes(self, task: Task) -> int:
-        """Return about how much `change_pod` adds to a container, without building it."""
+        """Estimate how many bytes `change_pod` adds to a container, without building the container."""
         return 2 * ENTRY_BYTES
 
     def role(self, flag: str) -> Task | None:
@@ -156,9 +158,9 @@ def add_volume(pod: Obj, volume: Obj, mount: Obj) -> None:
 
 
 def open_port(containers: list[Obj], name: str, port: int) -> None:
-    """Declare a port on the first container, unless a container has it already.
+    """Declare a port on the first container, unless some container already declares that port.
 
-    With `hostNetwork`, a duplicate is refused.
+    With `hostNetwork`, the API server refuses a duplicate.
     """
     declared = [one for container in containers for one in container.get("ports", ())]
     if not any(one.get("containerPort") == port or one.get("name") == name for one in declared):

@@ -36,7 +36,10 @@ News = Callable[[], tuple[int, float]]
 
 
 def file_routes() -> Mapping[str, Route]:
-    """Return a route for each file of the page. They hold nothing about the cluster, so anybody may read them."""
+    """Return a route for each file of the page.
+
+    The files contain nothing about the cluster, so anybody may fetch them.
+    """
     return _files(files(__package__) / "files")
 
 

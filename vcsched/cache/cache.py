@@ -234,7 +234,7 @@ class SchedulerCache:
             self._tell(_reference_to(obj), flaw)
 
     def read_job_again(self, job: Job) -> None:
-        """Take in a job's objects once more, and mark the job as changed."""
+        """Apply a job's PodGroup and pods to the cluster state again, and mark the job as changed."""
         if self.cluster_state.jobs.get(job.key) is not job:
             return
         self.accounting.touch(job)
@@ -247,7 +247,7 @@ class SchedulerCache:
         self.derived.outdate(job)
 
     def read_queue_again(self, queue: Queue) -> None:
-        """Read a queue's limits once more, and have its other settings read before the next session."""
+        """Reread a queue's limits now. The queue's other settings are reread before the next session."""
         if self.cluster_state.queues.get(queue.name) is queue:
             flaw = queues.read_limits(self, queue)
             self.groups.queue_came(queue)
@@ -260,7 +260,7 @@ class SchedulerCache:
             self._upsert(node.obj)
 
     def _refuse_unread(self, message: Unreadable) -> None:
-        """Record that the I/O side could not read an object. An earlier version that could be read stays in force."""
+        """Record that the I/O side could not parse an object. The last valid version of the object stays in force."""
         resource = KINDS[message.kind]
         if self.record_flaw(resource.kind, message.key, message.reason):
             namespace, _, name = message.key.rpartition("/")
@@ -358,9 +358,10 @@ class SchedulerCache:
         self._update_sums()
 
     def _settle_jobs_and_queues(self) -> None:
-        """Update derived gangs and NamespaceQueues, which depend on several objects, and expire terminating pods.
+        """Update derived gangs and NamespaceQueues, and expire overdue terminating pods.
 
-        Rollouts and stages come first, because they change what gangs need.
+        Derived gangs and NamespaceQueues are updated here because each depends on several objects. Rolling updates and
+        stages are handled first, because they change what gangs need.
         """
         self.rollouts.refresh()
         self.placeholders.expire()
@@ -431,9 +432,9 @@ class SchedulerCache:
         return True
 
     def resources_came(self) -> None:
-        """Reread the objects whose resource names got no table column.
+        """Reread the objects that were refused because a resource name got no table column.
 
-        Call it when nodes offer a new resource, or columns were freed.
+        Call this when a node offers a new resource, or when columns were freed.
         """
         pods.read_again(self, [task for task in self.cluster_state.tasks.values() if task.flaw])
         for kind, key in list(self.refused):

@@ -240,7 +240,8 @@ class ClusterState:
     def end_session(self) -> None:
         """Start new sets of changed jobs and queues at the end of a session.
 
-        The changed jobs stay in `earlier` for one more session, for readers that ran before the last change.
+        The changed jobs are kept in `earlier` for one more session. So code that ran early in the session still learns
+        of the later changes.
         """
         self.pending_jobs()
         self.earlier = self.touched
@@ -263,7 +264,11 @@ class ClusterState:
         self._is_renewed = True
 
     def news(self) -> dict[str, Job]:
-        """Return the jobs that a session's plugins must read: the changed ones or, once after a reload, all."""
+        """Return the jobs that plugins must read in this session, by key.
+
+        These are the changed jobs. The first call after a configuration reload also returns every job that is in a
+        queue.
+        """
         if not self._is_renewed:
             return self.touched
         self._is_renewed = False

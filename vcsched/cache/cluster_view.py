@@ -51,7 +51,7 @@ class PassedOverJobs(Protocol):
     @property
     def jobs(self) -> Mapping[str, Job]: ...
     def asked_from(self, priority: int) -> Mapping[str, float]:
-        """Return the summed minimum resources of the passed-over jobs that have at least this priority."""
+        """Return the sum of the minimum resources of the jobs in this set that have at least this priority."""
 
 
 class HealthView(Protocol):
@@ -73,7 +73,10 @@ class HealthView(Protocol):
         """Return which faults and maintenance affect a pod. The result is part of the pod's shape."""
 
     def runs_into(self, task: Task) -> float:
-        """Return the latest maintenance start that a pod would run into if it started now (`Exposure.runs_into`)."""
+        """Return the unix time at which a maintenance would interrupt a pod that starts now.
+
+        If several maintenances would, return the latest start. See `Exposure.runs_into`.
+        """
 
     def version(self) -> object:
         """Return a value that changes when `runs_into` may differ for a pod that has not changed."""
@@ -137,7 +140,10 @@ class ClusterView(Cluster, Protocol):
 
     @property
     def global_version(self) -> int:
-        """A counter that grows when any cached result may be outdated: by queues, the clock or renumbered rows."""
+        """A counter that grows when any cached result may be outdated.
+
+        The cause can be a changed queue, the passing of time, or renumbered node rows.
+        """
 
     @property
     def passed_over(self) -> PassedOverJobs: ...

@@ -97,21 +97,24 @@ class Forms:
         return found
 
     def forget(self, resources: set[str]) -> None:
-        """Drop the requests that name resources which have lost their columns. A cache may still keep them alive."""
+        """Drop the interned requests that name any of `resources`, because these resources have lost their columns.
+
+        The weak references are not enough, since some cache may keep such a request alive.
+        """
         for table in (self._read, self._requests):
             for key, request in list(table.items()):
                 if not resources.isdisjoint(request.as_demand().by_name.keys() | request.by_name.keys()):
                     del table[key]
 
     def with_claims(self, request: Request) -> Request:
-        """Return the request to use for a pod with ResourceClaims, which is never best effort.
+        """Return `request` as it applies to a pod with ResourceClaims: the same amounts, but never best effort.
 
-        So its gang waits for the pod, and its queue's limits apply.
+        So the pod's gang waits for the pod, and the queue's limits apply to it.
         """
         return self._replaced(request, {}, None) if request.best_effort else request
 
     def charged(self, asked: Request, charge: Charge) -> Request:
-        """Return a request in which the amounts of a charge replace those that were asked for."""
+        """Return the request `asked`, with the amount of each resource in `charge` replaced by the charged amount."""
         least = {**dict.fromkeys(charge.most, 0.0), **charge.least}
         most = self._replaced(asked, charge.most, None) if least != charge.most else None
         return self._replaced(asked, least, most)
@@ -142,10 +145,10 @@ class Forms:
         return found
 
     def nothing_asked(self) -> Request:
-        """Return the request that is used for a pod whose own request is unreadable: one pod slot.
+        """Return the stand-in request for a pod whose own request is invalid. It asks for one pod slot.
 
-        It is not best effort, since pending best-effort pods count as ready for their gang, and this pod can never be
-        placed.
+        The stand-in is not best effort. A pending best-effort pod counts as ready for its gang, but this pod can never
+        be placed.
         """
         return self._nothing
 

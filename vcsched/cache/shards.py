@@ -52,9 +52,9 @@ class Shards:
             self._publish(own, steady)
 
     def _usable(self, own: NodeShard) -> frozenset[str]:
-        """Return the nodes that our shard wants and no other uses.
+        """Return the nodes that our shard wants and that no other shard uses.
 
-        If two took a node at once, the first by name keeps it.
+        If two shards both use a node, the shard whose name sorts first keeps the node.
         """
         usable, held = set(own.spec.nodes_desired), set(own.status.nodes_in_use)
         for name, other in self.objects.items():

@@ -1,8 +1,8 @@
 """Tracks the rows with the highest value while single rows change.
 
-Finding the maximum of 5,000 rows and all rows equal to it costs 8 µs; after a placement only one row has changed, and
-updating the list of equal rows takes 0.3 µs. For thousands of equal rows it takes longer to build the list than to
-find the rows, so it is built when the first row changes.
+Finding the maximum of 5,000 rows, and all rows that have it, costs 8 µs. A placement changes only one row, and updating
+a list of the best rows then takes just 0.3 µs. But with thousands of best rows, building that list takes longer than
+finding the rows. So the list is not built until the first row changes.
 """
 
 from bisect import bisect_left, insort

@@ -8,9 +8,10 @@ from collections.abc import Collection
 
 
 class ChangeLog[T]:
-    """The objects that changed in this session and the previous one, in batches. A batch ends when a reader asks.
+    """A log of the objects that changed in this session and the previous one.
 
-    Writers add to `latest` directly, which costs one dictionary assignment.
+    Changes are stored in batches. The current batch is the dict `latest`, and writers add to it directly, at the cost
+    of one assignment. A new batch starts whenever a reader asks for changes.
     """
 
     def __init__(self) -> None:

@@ -1,8 +1,8 @@
-"""Distinct rows: what follows from the cells of a row is worked out once for all rows whose cells are equal.
+"""Distinct rows: a result is computed once for each group of table rows with equal cells.
 
-A cluster has thousands of nodes, but few sizes of them and few ways to be filled. A formula over all rows costs as much
-as there are distinct ones, and one gather. The distinct rows are updated from the row log, at 3 µs for a changed row,
-or 0.3 µs a row for a full rebuild.
+A cluster has thousands of nodes, but they come in few sizes and are filled in few ways. A formula is evaluated only for
+the distinct rows, and one gather copies the results to all rows. The distinct rows are updated from the row log, at 3
+µs per changed row. A full rebuild costs 0.3 µs per row.
 """
 
 from itertools import count
@@ -17,9 +17,10 @@ Numbers = npt.NDArray[np.intp]
 
 
 class DistinctRows[T: Table]:
-    """A deduplicated copy of a table. `samples` has one row, a sample, for each group of equal rows of the original.
+    """A deduplicated copy of a table.
 
-    A sample that no row equals any more keeps its place and its old cells until a new sample reuses the place.
+    The table `samples` has one row, called a sample, for each group of equal rows in the original. A sample whose group
+    has become empty keeps its old cells until a new sample reuses its row.
     """
 
     def __init__(self, table: T, log: RowLog) -> None:

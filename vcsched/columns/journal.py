@@ -69,8 +69,11 @@ class Ledger:
         raise NotImplementedError
 
     def count(self, task: Any, sign: float) -> None:
-        """Subtract (`sign` -1) or add (1) the request of a task that holds resources. It is called before and after the
-        request changes, as when devices are chosen. Only a ledger that sums up the amounts of devices needs it."""
+        """Add (`sign` 1) or subtract (`sign` -1) the request of a task that holds resources.
+
+        When a task's request changes, for example because devices were chosen, this is called twice: with -1 before the
+        change, and with 1 after it. Only a ledger that sums up amounts of devices needs to implement it.
+        """
 
     def decision(self, token: Any) -> Any:
         """Return what a plan must store of a token so that a replay makes the same decision, or None if nothing is

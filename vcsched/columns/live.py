@@ -131,9 +131,10 @@ class KeyedQueue[T]:
 
 
 class JoinedQueue[T]:
-    """A priority queue that lazily merges sorted sequences of (key, item), the `lines`, with items that are pushed
-    later. A line may have thousands of items, so it is read only as far as items are popped. An item that is in several
-    lines is popped once.
+    """A priority queue that lazily merges sorted sequences with items that are pushed later.
+
+    Each of the `lines` is a sorted sequence of (key, item). A line may have thousands of items, so it is read only as
+    far as items are popped. An item that is in several lines is popped once.
     """
 
     __slots__ = ("_lines", "_pushed")

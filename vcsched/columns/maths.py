@@ -1,8 +1,9 @@
 """Operations that let one formula run on arrays (all nodes) and on plain floats (one node).
 
-Recomputing one row through numpy costs about 50 µs, on floats about 6 µs; this makes placing a pod fast
-(docs/design.md#formulas). A formula whose result changes with a placement is written once with these functions. It must
-not use `if`, `~`, `**`, `log` or `exp`, which give different results on arrays and floats.
+Recomputing one row costs about 50 µs through numpy, but only about 6 µs on floats. Using floats makes placing a pod
+fast (docs/design.md#formulas). So a formula whose result changes with a placement is written once, with these
+functions. Such a formula must not use `if`, `~`, `**`, `log` or `exp`, which give different results on arrays and
+floats.
 """
 
 import math

@@ -1,9 +1,11 @@
-"""The row log: which rows changed since a certain position.
+"""The row log: which rows have changed since a certain position.
 
-A cached column (a filter's result, a score) remembers a position in the log, and recomputes the rows logged after it.
-Appending costs 0.03 µs and finding the one row that the last placement changed 0.1 µs, where a search through row
-versions costs 3.3 µs at 5,000 rows. Row versions are still kept for readers that have missed many changes, and are
-updated once for all of them.
+A cached column, such as a filter's results or a score, remembers a position in the log. It recomputes only the rows
+that were logged after that position.
+
+Appending a row costs 0.03 µs, and finding the one row that the last placement changed costs 0.1 µs. A search through
+per-row versions would cost 3.3 µs at 5,000 rows. Such versions are still kept for readers that have missed many
+changes, and are updated once for all these readers.
 """
 
 import numpy as np
@@ -51,8 +53,9 @@ class RowLog:
         return self._distinct if len(self._distinct) <= limit else None
 
     def few_since(self, position: int, limit: int) -> list[int] | None:
-        """Return the distinct rows logged since `position`, as `since` does. Also return None if the log has so many
-        entries that `all_since` is as fast.
+        """Return the distinct rows logged since `position`, like `since`.
+
+        Unlike `since`, also return None if there are so many new entries that `all_since` would be as fast.
         """
         return self.since(position, limit) if self.position - position <= 4 * limit else None
 

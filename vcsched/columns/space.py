@@ -1,8 +1,8 @@
 """The resource space: which resource has which column, and in which order resources are named.
 
-Columns 0, 1, 2 are always cpu, memory and pods; further resources get the next free column when they
-are first seen. One that a node has offered keeps it for the life of the process, and the others lose it when
-`cache.sums.resource_names` finds them unused. Tables that hold amounts register here and grow with the space
+Columns 0, 1 and 2 are always cpu, memory and pods. Any other resource gets the next free column when it is first seen.
+A resource that some node has offered keeps its column for the life of the process. Other resources lose their columns
+when `cache.sums.resource_names` finds them unused. Tables that hold amounts register here, and grow with the space
 (docs/design.md#tables).
 """
 
@@ -25,9 +25,12 @@ NO_COLUMN = "is offered by no node, and too many other resources are asked for a
 
 
 class Space:
-    """Assigns a column index to each resource name. `names[c]` is the name of column c; `width` the number of columns.
+    """Assigns a column index to each resource name.
 
-    `version` grows whenever `names` changes. `unoffered` has the names with a column that no node has offered.
+    - `names[c]`: the name of column c.
+    - `width`: the number of columns.
+    - `version`: grows whenever `names` changes.
+    - `unoffered`: the names that have a column although no node has offered the resource.
     """
 
     def __init__(self) -> None:
@@ -53,7 +56,9 @@ class Space:
 
     def ask(self, names: Collection[str], *, is_of_admin: bool = False) -> str:
         """Give columns to the resources that an object requests. Return "", or the reason why the object is refused.
-        `MOST_UNOFFERED` does not apply with `is_of_admin`, for an object that only administrators can write.
+
+        Pass `is_of_admin` for an object that only administrators can write. The limit `MOST_UNOFFERED` then does not
+        apply.
         """
         if len(names) > MOST_OF_ONE:
             return f"{len(names)} kinds of resources are named; at most {MOST_OF_ONE} are read"

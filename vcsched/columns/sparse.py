@@ -1,7 +1,7 @@
-"""Dicts that once held many more entries than now.
+"""Shrinks dicts that once held many more entries than now.
 
-A dict keeps its size when entries are deleted. One that had 87,000 jobs at the start and has a thousand now still lies
-on four megabytes, so each look-up misses the processor's caches, and a walk takes as long as ever.
+A dict keeps its size when entries are deleted. A dict that went from 87,000 jobs down to a thousand still takes four
+megabytes. Each look-up then misses the processor's caches, and iterating takes as long as before.
 """
 
 from sys import getsizeof

@@ -1,14 +1,15 @@
-"""A table: numpy columns that grow, one row an object.
+"""A table of growing numpy columns, with one row for each object.
 
-Amounts are `float64[width, capacity]` and stay integral in the resource's unit, so sums are exact. Numbers are
-one-dimensional columns. For single cells each column also has memoryviews (`table.cells.<name>`), which read a cell
-in 0.04 µs against 0.14 µs through numpy. Arrays and memoryviews are replaced when a table grows, so do not keep them:
+A column of amounts is `float64[width, capacity]`. Amounts stay integral in the resource's unit, so sums are exact. A
+column of numbers is one-dimensional. Each column also has memoryviews (`table.cells.<name>`), which read a single cell
+in 0.04 µs, against 0.14 µs through numpy. Arrays and memoryviews are replaced when a table grows, so never keep them:
 always ask the table (docs/design.md#tables).
 
-All float columns lie in one block, so that a row of it is one array: a placement changes thirty cells by adding one
-vector, at the cost of two single cells (`block`, `vector`). By default the values of a column are contiguous, which
-suits tables that are read as a whole, like that of nodes. With `BY_ROW` the values of a row are, which suits long
-tables that are read row by row.
+All float columns lie in one array, `block`. A placement can thus change thirty cells of a row by adding one `vector`,
+at the cost of changing two single cells.
+
+By default, each column is contiguous in memory. That suits tables that are read as a whole, like the node table. With
+`BY_ROW`, each row is contiguous. That suits long tables that are read row by row.
 """
 
 from collections.abc import Mapping
@@ -56,11 +57,16 @@ class Sums:
 
 
 class Table(Sums):
-    """A growing table of numpy columns, with one row for each object. Rows `0..n-1` have been handed out. A freed row
-    is reused unless the table is `ordered`.
+    """A growing table of numpy columns, with one row for each object.
 
-    Columns are `AMOUNTS` (one float64 per resource) and `NUMBERS` (name -> dtype). A subclass takes them from the class
-    given as `columns`, whose annotations declare them. Each is an array under its name, and memoryviews in `cells`.
+    Rows `0..n-1` have been handed out. A freed row is reused, unless the table is `ordered`. There are two kinds of
+    columns:
+
+    - `AMOUNTS`: the names of the columns that have one float64 per resource.
+    - `NUMBERS`: the columns that have one value per row, as name -> dtype.
+
+    A subclass declares its columns as the annotations of the class that it passes as `columns`. Each column is
+    available as an array under its name, and as memoryviews in `cells`.
     """
 
     __slots__ = ("__dict__", "block")
@@ -129,8 +135,10 @@ class Table(Sums):
         self.n = len(rows)
 
     def vector(self, amounts: Mapping[str, Mapping[int, float]], numbers: Mapping[str, float]) -> FloatArray:
-        """Return a vector that, added to a row of `block`, adds these `amounts` (column name -> resource -> amount) and
-        `numbers`.
+        """Return a vector of changes that can be added to a row of `block`.
+
+        - `amounts`: column name -> resource column -> the amount to add.
+        - `numbers`: column name -> the number to add.
         """
         vector = np.zeros(len(self.block))
         for place, name in enumerate(self.AMOUNTS):

@@ -1,6 +1,6 @@
-"""Sums over a tree of rows: what each row has together with those below it, kept from session to session.
+"""Sums over a tree of rows: each row's own amounts plus those of its descendants.
 
-Only rows that have changed are added up again, each along its way to the top.
+The sums are kept from session to session. When a row changes, only that row and its ancestors are updated.
 """
 
 from collections.abc import Mapping, Sequence
@@ -16,8 +16,9 @@ EXACT = 2.0**53
 class TreeSums:
     """For each row of a tree, the sum of its own amounts and those of its descendants.
 
-    `ways` maps each row to itself and its ancestors. `total` has the sums, as float64[rows, C]. `of_all` has the sum of
-    all rows by column, or NaN once that has been too large to be exact.
+    - `ways`: maps each row to a list of the row itself and its ancestors.
+    - `total` (float64[rows, C]): the sums.
+    - `of_all`: the sum over all rows, by column. An entry becomes NaN once it has been too large to be exact.
     """
 
     def __init__(self, ways: Mapping[int, Sequence[int]], own: FloatArray) -> None:

@@ -1,8 +1,11 @@
-"""Findings about a valid configuration that its author probably did not intend (spec 02 §6.3 and W21, spec 04 §1,
-spec 05 §2).
+"""Finds settings in a parseable configuration that the author probably did not intend.
 
-Two findings make the configuration invalid: proportion and a hierarchical drf in one tier, as in Volcano, and an
-unknown plugin, since a misspelt `proportion` would take all quotas away.
+Two of the findings make the configuration invalid:
+
+- proportion and a hierarchical drf in one tier, which Volcano rejects too;
+- an unknown plugin, since a misspelt `proportion` would remove all quotas.
+
+Spec 02 §6.3 and W21, spec 04 §1, spec 05 §2.
 """
 
 from collections.abc import Collection, Iterator
@@ -121,8 +124,10 @@ def _extender(conf: Configuration) -> Iterator[Finding]:
 
 
 def _fairshare(conf: Configuration) -> Iterator[Finding]:
-    """Warn if fairshare is listed after a plugin that overrides it. The first plugin with a preference decides an
-    order, and proportion divides the cluster when it is opened.
+    """Warn if fairshare is listed after a plugin that overrides it.
+
+    The position matters for two reasons. The first plugin with a preference decides an order. And proportion divides
+    the cluster among the queues as soon as its session hook runs.
     """
     earlier: set[str] = set()
     for entry in conf.entries():

@@ -1,11 +1,12 @@
 """Arguments of a plugin or an action, read with a type and a default (spec 03 §5).
 
-A value of the wrong type is never an error: a warning names the owner, the key, the value and the default that is
-used instead. The same holds for a number outside `least` and `most`.
+A value of the wrong type is never an error. The default is used instead, and a warning names the plugin or action, the
+key, the value and the default. The same holds for a number outside `least` and `most`.
 
-Reading an argument declares it: `args.int("binpack.weight", 1, about="Factor of the score.")` gives its type, default
-and meaning to `check-conf` and to the reference page. A plugin therefore reads all its arguments when it is created,
-also those that the others make irrelevant. `unasked` lists the keys that were not read, which are usually misspelt.
+Reading an argument also declares it. For example, `args.int("binpack.weight", 1, about="Factor of the score.")` tells
+`check-conf` and the reference page the argument's type, default and meaning. So a plugin must read all its arguments
+when it is created, even arguments that other settings make irrelevant. `unasked` lists the keys that were not read,
+which are usually misspelt.
 """
 
 import logging
@@ -210,8 +211,9 @@ class Arguments(Mapping[str, Any]):
     def typed[T](self, key: _Str, shape: type[T], default: T, *, about: _Str = "") -> T:
         """Return an argument converted to the type `shape`, which may be a list, map, struct or number.
 
-        Numbers turn into each other (a float is cut), a struct's field names are matched without regard to
-        case, and nothing turns into or from text.
+        - Integers and floats are converted to each other; a float is truncated.
+        - The field names of a struct are matched without regard to case.
+        - Nothing is converted to or from text.
         """
         self.declare(key, _TYPE_NAMES.get(get_origin(shape) or shape, "map"), default, about)
         value = self.get(key, default)

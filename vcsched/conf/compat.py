@@ -1,9 +1,10 @@
 """The deliberate differences to Volcano, each with its switch.
 
-The configuration key `compatibility:`, which Volcano ignores, holds `profile: default | reference`
-and any switch by name; a switch named there wins over the profile. A field of `Compatibility` is one
-switch; its metadata hold the key of the file, Volcano's value and its description, from which `make docs` writes
-docs/reference/compatibility.md.
+The switches are set under the configuration key `compatibility:`, which Volcano ignores. That section can have
+`profile: default | reference`, and single switches by name. A single switch overrides the profile.
+
+Each field of `Compatibility` is one switch. The field's metadata has the switch's key in the file, Volcano's value, and
+a description. `make docs` writes docs/reference/compatibility.md from this metadata.
 """
 
 import dataclasses

@@ -8,10 +8,11 @@ Severity = Literal["error", "warning"]
 
 
 class Finding(NamedTuple):
-    """An error or warning about a position in a configuration text. Lines and columns count from 1.
+    """An error or warning about a position in a configuration text.
 
-    `refuses` means that the whole text is rejected because of it; other errors affect only the part that they name.
-    `unknown` means that it is about a name that neither vcsched nor Volcano knows.
+    - `line`, `column`: the position, counted from 1.
+    - `refuses`: this finding causes the whole text to be rejected. Other errors affect only the part that they name.
+    - `unknown`: the finding is about a name that neither vcsched nor Volcano knows.
     """
 
     line: int

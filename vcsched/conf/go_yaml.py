@@ -1,10 +1,10 @@
 """YAML as Volcano reads it, with the line and column of every node (spec 03 §5, "YAML type traps").
 
-Plain scalars follow the rules of the Go library, which PyYAML's differ from: `y` and `n` are booleans,
-`1e3` is a float, `08` is the float 8.0, `10:00` is text. Only the first document of a text is read.
+Plain scalars follow the rules of Go's YAML library, which differ from PyYAML's: `y` and `n` are booleans, `1e3` is a
+float, `08` is the float 8.0, and `10:00` is text. Only the first document of a text is read.
 
-A small text can expand enormously: aliases of aliases, and merges of merges, double with each line. So the expanded
-size is counted before the tree is walked, and an oversized text is refused, as the Go library does.
+A small text can expand enormously, because nested aliases or merges can double its size with each line. So the expanded
+size is counted before the tree is walked. An oversized text is refused, as in the Go library.
 """
 
 import re

@@ -42,10 +42,12 @@ class KnownNames(Protocol):
 class Loader:
     """Loads the configuration file, and holds the configuration in force as `current`.
 
-    `valid` is false while the file cannot be used (the metric `vcsched_configuration_valid` shows it), and `error` says
-    why. The first load raises ConfigurationError if the file names an unknown action or plugin. With `strict`, it also
-    raises if the file is otherwise invalid or unreadable (OSError). Later, an invalid edit leaves the last valid
-    configuration in force.
+    `valid` is false while the file cannot be used, and `error` says why. The metric `vcsched_configuration_valid` shows
+    `valid`.
+
+    The first load raises ConfigurationError if the file names an unknown action or plugin. With `strict`, the first
+    load also raises if the file is otherwise invalid, or unreadable (OSError). After the first load, an invalid edit
+    leaves the last valid configuration in force.
     """
 
     def __init__(self, path: str, names: KnownNames, *, strict: bool = False) -> None:

@@ -1,7 +1,7 @@
-"""Finds the plugins that a forgotten dash, a wrong indentation or a stray `---` takes out of a configuration.
+"""Finds the plugins that a configuration loses through a forgotten dash, a wrong indentation or a stray `---`.
 
-Such a text is valid YAML, and Volcano reads it without those plugins. Pods would then be bound without their filters
-and limits, so it is refused. A repeated or misplaced key that loses no plugin stays accepted.
+Such a text is valid YAML, and Volcano reads it without those plugins. Pods would then be bound without the plugins'
+filters and limits, so vcsched refuses the text. A repeated or misplaced key is still accepted if no plugin is lost.
 """
 
 from collections.abc import Collection, Iterator
@@ -25,10 +25,11 @@ _REMEDIES = {
 def in_map(
     node: yaml.Node | None, own_key: str, listed: Collection[str], known: Collection[str] | None
 ) -> Iterator[Finding]:
-    """Yield a refusal for each key of a map that hides a plugin which is not among those `listed` in the tiers.
+    """Yield a refusal for each repeated or misplaced key of a YAML map that causes a plugin to be lost.
 
-    `own_key` is the one of `tiers`, `plugins` and `name` that belongs into this map, or "" for the entry of an action.
-    `known` are the plugins that exist.
+    - `own_key`: the key that belongs in this map: `tiers`, `plugins` or `name`. It is "" for the entry of an action.
+    - `listed`: the plugins that were read from the tiers, and so are not lost.
+    - `known`: the plugins that exist.
     """
     if not isinstance(node, yaml.MappingNode):
         return

@@ -11,8 +11,10 @@ _CONDITIONS = "predicate.BadNodeConditions"
 
 
 class HealthPolicy(NamedTuple):
-    """The settings for bad nodes and maintenance. `conditions` maps the type of a node condition to the status that
-    means a fault. A node takes no job of unknown run time within `maintenance_lead_s` before a maintenance.
+    """The settings for bad nodes and maintenance.
+
+    - `conditions`: maps the type of a node condition to the status that marks the node as bad.
+    - `maintenance_lead_s`: for this long before a maintenance, a node takes no job of unknown run time.
     """
 
     conditions: dict[str, str]

@@ -1,11 +1,16 @@
 """The scheduler configuration: actions, tiers of plugins, arguments (spec 02 §6, spec 03 §4).
 
-`parse` turns the text of `scheduler.conf` into a frozen `Configuration` or raises `ConfigurationError` with everything
-that is wrong and where. The grammar is Volcano's: a wrong type or an unknown action refuses the whole text, an unknown
-plugin is skipped, other unknown keys are ignored. `findings` lists everything that Volcano ignores without a message. A
-typing error that would lose a plugin refuses the text too. One key is ours: `compatibility` (see `compat`).
+`parse` turns the text of `scheduler.conf` into a frozen `Configuration`. For an invalid text it raises
+`ConfigurationError`, which lists every problem with its position. The grammar is Volcano's:
 
-`loader` decides which text is in force, and what happens to a bad one.
+- A wrong type or an unknown action causes the whole text to be refused.
+- An unknown plugin is skipped.
+- Other unknown keys are ignored.
+
+vcsched adds three things. `findings` lists everything that Volcano would ignore silently. A typing error that would
+lose a plugin causes the text to be refused. And the key `compatibility` is new (see `compat`).
+
+`loader` decides which text is in force, and what happens to an invalid text.
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -224,8 +229,11 @@ class _Reader:
     def _map(
         self, node: yaml.Node | None, what: str, known: Collection[str], noun: str = "a known key"
     ) -> dict[str, yaml.Node]:
-        """Return the known keys of a map. Others are ignored with a warning, unless one seems to stand for `tiers`,
-        `plugins` or the `name` of a plugin. Ignoring that would turn plugins off, with their filters and limits."""
+        """Return the entries of a YAML map whose keys are in `known`. Other keys are ignored with a warning.
+
+        An unknown key is an error if it looks like a misspelling of a missing `tiers`, `plugins` or plugin `name`.
+        Ignoring such a key would turn plugins off, together with their filters and limits.
+        """
         pairs = self._pairs(node, what)
         needed = ("name",) if known is _PLUGIN else ("tiers", "plugins")
         lacking = next((key for key in needed if key in known and key not in pairs), "")

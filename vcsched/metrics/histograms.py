@@ -29,8 +29,8 @@ class Durations:
         self.counts[0 if took_ms <= self._bounds_ms[0] else bisect_left(self._bounds_ms, took_ms)] += count
 
     def observe_waits(self, since_s: Mapping[float, int], now_s: float) -> None:
-        """Record the time from each start time in `since_s` until `now_s`. The map's values are the numbers of
-        observations.
+        """Record several waits that end at `now_s`. `since_s` maps each start time to the number of waits that began
+        then.
         """
         for at_s, count in since_s.items():
             self.observe(now_s - at_s, count)

@@ -1,10 +1,10 @@
-"""Metrics of jobs; the series of a job are removed when it is deleted (spec 02 §20).
+"""Metrics of jobs. The series of a job are removed when the job is deleted (spec 02 §20).
 
-A labelled child of a Prometheus metric costs more to create than a placement. Sessions therefore update one record for
-each job, and a scrape turns the records into lines.
+Creating a labelled child of a Prometheus metric costs more than a placement. So sessions update one record for each
+job, and a scrape turns the records into lines.
 
-Two families distinguish jobs by name only. Volcano lets same-named jobs of two namespaces overwrite
-each other there; here `unschedule_task_count` is their sum and `job_retry_counts` counts both.
+Two metrics, `unschedule_task_count` and `job_retry_counts`, have no namespace label. In Volcano, jobs of the same name
+in two namespaces overwrite each other's value. Here their values are added up.
 """
 
 from collections.abc import Iterator
@@ -18,8 +18,9 @@ from vcsched.metrics.series import escaped, head, number
 
 @dataclass(slots=True)
 class _Retries:
-    """The retry count shared by all jobs with one name. `jobs` is how many of them were retried; the count stays until
-    the last of those is deleted.
+    """The retry count that all jobs with the same name share.
+
+    `jobs` is how many of these jobs have been retried. The count is dropped when the last retried job is deleted.
     """
 
     jobs: int = 0

@@ -225,8 +225,10 @@ class Metrics:
         self._valid.set(valid and self._plugins_work)
 
     def set_plugins_work(self, work: bool) -> None:
-        """Record whether every configured plugin took part in the last session. If one did not, its rules were not
-        applied, and the configuration is reported as invalid."""
+        """Record whether every configured plugin ran in the last session.
+
+        If a plugin did not run, its rules were not applied, so the metric reports the configuration as invalid.
+        """
         if work != self._plugins_work:
             self._plugins_work = work
             self._valid.set(work and self._file_valid)

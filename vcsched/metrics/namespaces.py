@@ -6,8 +6,9 @@ from vcsched.metrics.series import PlainSeries
 
 
 class NamespaceUse(NamedTuple):
-    """The share and usage of one namespace in one queue. `share` and `used` are in Volcano's units, and `fraction` is a
-    fraction of the cluster.
+    """The share and usage of one resource by one namespace in one queue.
+
+    `share` and `used` are in Volcano's units. `fraction` is relative to the whole cluster.
     """
 
     namespace: str

@@ -1,10 +1,10 @@
-"""Metrics of queues; the series of a queue are removed when it is deleted (spec 02 §20).
+"""Metrics of queues. The series of a queue are removed when the queue is deleted (spec 02 §20).
 
-A process remembers, per queue, every scalar resource that any family has shown, and sets it to 0 in a family whose
-update does not name it, so that dashboards show no outdated amount.
+For each queue, this module remembers every scalar resource that any metric family has shown. If an update of a family
+omits such a resource, its series is set to 0, so that dashboards show no outdated amount.
 
-The gauges are written when somebody scrapes, in the thread that serves the scrape. A session only leaves a function
-that writes them.
+A session only registers a function that writes the gauges. That function runs at the next scrape, in the thread that
+serves the scrape.
 """
 
 from collections import deque

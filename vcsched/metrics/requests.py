@@ -14,7 +14,10 @@ _FAILED_HEAD = (f"# HELP {_FAILED} Writes that were given up, by type and last s
 
 
 class RequestMetrics:
-    """The metrics of requests to the API server. It keeps the text for the latest counters."""
+    """The metrics of requests to the API server.
+
+    `show` formats the latest counters as Prometheus text, and `text` returns the result.
+    """
 
     def __init__(self) -> None:
         self._lines: tuple[str, ...] = _FAILED_HEAD
@@ -30,8 +33,10 @@ class RequestMetrics:
     ) -> None:
         """Replace the metrics with the I/O process's counters.
 
-        `ended` counts requests by method and status code. `took` has the latency bucket counts by method, and `seconds`
-        the total latency. `failed_writes` counts abandoned writes by type and status code.
+        - `ended`: the number of requests, by (method, status code).
+        - `took`: the counts of the latency buckets, by method. `bounds_s` has the bounds of the buckets.
+        - `seconds`: the total latency, by method.
+        - `failed_writes`: the number of abandoned writes, by (type of write, status code).
         """
         failed = (failed_writes or {}).items()
         requests = [

@@ -32,10 +32,13 @@ DEVICES: Final = "devices"
 class Form:
     """What a pod's spec asks of a node. Pods with equal requirements share one instance.
 
-    `spec` is the spec of the first pod seen with this form. `extra` holds the keys that enabled plugins declared with
-    `shape_key`. `pinned` is the entry of `extra` about CPUs that the kubelet pins, None for most pods, and `limits` is
-    the entry that device plugins read. If `request` includes devices, `asked` is the form
-    without those devices. Plugins cache parsed rules with `compiled`, so a rule is parsed once per form.
+    - `spec`: the spec of the first pod that was seen with this form.
+    - `extra`: the keys that enabled plugins declared with `shape_key`.
+    - `pinned`: the entry of `extra` about CPUs that the kubelet pins; None for most pods.
+    - `limits`: the entry of `extra` that device plugins read.
+    - `asked`: if `request` includes charges for devices, the same form without these charges.
+
+    Plugins cache parsed rules with `compiled`, so a rule is parsed once per form.
     """
 
     def __init__(self, namespace: str, request: Request, spec: PodSpec, extra: tuple[Hashable, ...]) -> None:
@@ -66,10 +69,12 @@ class Shape:
     """A class of pods that share filter results and scores: a form, the selectors that the pods match, and what their
     claims need.
 
-    `match` has the numbers of the registered selectors that the pod's labels meet. `need` is None for a pod without
-    volume claims, and `devices` is None for one without resource claims. `needs` has all needs by kind of held
-    resource. `of_queue` has what plugins with a `queue_key` read of the pod's queue, and `exposure` has what the rules
-    on node health read.
+    - `match`: the ids of the registered selectors that match the pod's labels.
+    - `need`: what the pod's volume claims need; None without such claims.
+    - `devices`: what the pod's resource claims need; None without such claims.
+    - `needs`: all needs, by kind of held resource.
+    - `of_queue`: the values that plugins with a `queue_key` read from the pod's queue.
+    - `exposure`: what the rules on node health read about the pod.
     """
 
     __slots__ = (

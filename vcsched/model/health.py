@@ -13,8 +13,11 @@ PODS_FAIL: Final = "pods keep failing there"
 
 
 class Health(NamedTuple):
-    """The health of a node. A node with a `fault` is tried last, or not at all if `is_set_aside` is true. `maintenance`
-    is its current or upcoming maintenance window.
+    """The health of a node.
+
+    - `fault`: what is wrong with the node, or "". A node with a fault is tried last.
+    - `is_set_aside`: the faulty node is not tried at all.
+    - `maintenance`: the node's current or upcoming maintenance window.
     """
 
     fault: str = ""
@@ -40,9 +43,10 @@ HEALTHY: Final = Health()
 class Exposure(NamedTuple):
     """The part of a pod's shape that the rules on node health read.
 
-    `failed_on` has the nodes on which the pod's predecessors failed, and `barred_from` the ones among them that keep
-    rejecting such pods. `runs_into` is the start of the latest maintenance before which the pod cannot finish.
-    `may_outlast` is true if the pod's run time is unknown, so that it may also run into later ones.
+    - `failed_on`: the nodes on which earlier pods of the same owner have failed.
+    - `barred_from`: the nodes in `failed_on` that keep rejecting the owner's pods.
+    - `runs_into`: the start of the latest maintenance that would interrupt the pod.
+    - `may_outlast`: the pod's run time is unknown, so a later maintenance may interrupt it too.
     """
 
     failed_on: frozenset[str] = frozenset()

@@ -1,8 +1,8 @@
 """A job: one PodGroup and its pods (spec 01 §3).
 
-A job exists from its first pod or PodGroup until both are gone. It is scheduled only while it is attached, which means
-that it has a PodGroup (or is the group of pods without one) and that its queue exists. A job with a `denial` is
-attached only to be charged. Counts and flags are changed by `cache.sums.accounting` only.
+A job exists as long as it has a pod or a PodGroup. It is scheduled only while it is *attached* to a queue. For that,
+the queue must exist, and the job must have a PodGroup or consist of pods that name none. A job with a `denial` is
+attached only so that its queue is charged. Only `cache.sums.accounting` changes counts and flags.
 """
 
 from dataclasses import dataclass
@@ -34,10 +34,13 @@ All amounts are positive.
 
 @dataclass(frozen=True, slots=True)
 class Deferral:
-    """The reason why a job postpones evicting other pods.
+    """A decision that a job postpones evicting other pods. All times are unix times.
 
-    The decision was made at the unix time `at`. The job tries again at `until`, and waits no longer than `latest`. For
-    a job within its queue's share, `spares` is the victims' work (measured as in `Loss`) that waiting saves.
+    - `at`: when the decision was made.
+    - `until`: when the job tries again.
+    - `latest`: the time beyond which the job will not wait.
+    - `spares`: how much of the victims' work the wait saves, measured as in `Loss`. It is set only for a job within its
+      queue's share.
     """
 
     at: float
@@ -51,8 +54,9 @@ class Deferral:
         return self.note.sentence
 
     def holds(self, now: float) -> bool:
-        """Return whether the deferral still applies. It expires after a minute unless the victim search, which checks
-        twice a minute, renews it.
+        """Return whether the deferral still applies.
+
+        A deferral expires after a minute unless it is renewed. The victim search checks it twice a minute.
         """
         return now < min(self.until, self.at + 60)
 
@@ -274,8 +278,8 @@ class Job:
     def has_started(self) -> bool:
         """Return whether the job's minimum number of pods have nodes.
 
-        Use this to ask whether the pods run. `is_ready` also counts pending pods without requests, which is right only
-        for placing the gang.
+        Use this to ask whether the pods run. `is_ready` differs: it also counts pending best-effort pods, which is
+        right only while placing the gang.
         """
         return readiness.ready(self.counts) >= self.min_available
 
@@ -297,15 +301,18 @@ class Job:
         return not (self.role_minimum or self.policies) or (self.roles_ready() and self.groups_reach("is_ready"))
 
     def note_if_whole(self) -> None:
-        """Raise `whole_with` to the job's minimum if the API server shows that many pods on nodes."""
+        """Record in `whole_with` that the gang has reached its minimum, if the API server shows enough pods on
+        nodes.
+        """
         least = max(1, self.min_available)  # 0 where the PodGroup is still to come
         if least > self.whole_with and readiness.shown(self.counts) >= least:
             self.whole_with = least
 
     def precedence(self) -> float:
-        """Return the highest priority of jobs that must wait for this gang while it is partially bound. That is the
-        gang's own priority, or infinity if it awaits a later stage, because that stage only takes resources that were
-        held for it.
+        """Return the priority up to which other jobs must wait for this gang while it is partially bound.
+
+        Normally this is the gang's own priority. It is infinity if the gang awaits a later stage, because that stage
+        takes only resources that were held for it.
         """
         return inf if self.partially_bound and self.awaits_stage else float(self.priority)
 
@@ -314,7 +321,10 @@ class Job:
         return self.min_available - readiness.counted(self.counts) - readiness.waiting(self.counts)
 
     def is_partial_gang(self) -> bool:
-        """Return whether the gang lacks one of its minima, while it holds resources or is recovering."""
+        """Return whether the gang is incomplete although it holds resources or is recovering from the loss of its pods.
+
+        Incomplete means that the gang is below its minimum of pods, of a role, or of sub-groups.
+        """
         return (readiness.holding(self.counts) > 0 or self.is_recovering) and not self.is_whole()
 
     def is_starving(self) -> bool:
@@ -364,7 +374,10 @@ class Job:
         return readiness.counted(counts) if counts else 0
 
     def needed_by_roles(self, tasks: list[Task]) -> tuple[list[Task], list[Task]]:
-        """Divide pending tasks into the first ones that the minima of roles need, and the others."""
+        """Split pending `tasks` into two lists: the tasks that the roles need to reach their minima, and the rest.
+
+        Within a role, earlier tasks are taken first.
+        """
         missing = {role: least - self.role_ready_count(role) for role, least in self.enforced_roles.items()}
         needed: list[Task] = []
         others: list[Task] = []
@@ -397,8 +410,9 @@ class Job:
         return {p.name: p.min_sub_groups for p in self.policies if p.min_sub_groups}
 
     def groups_reach(self, test: str) -> bool:
-        """Return whether each sub-group policy has its minimum number of sub-jobs that pass a test. `test` names a
-        method of `SubJob`, or is "exists".
+        """Return whether each sub-group policy has at least `minSubGroups` sub-jobs that pass a test.
+
+        `test` is the name of a `SubJob` method, or "exists".
         """
         if not self.policies:
             return True

@@ -1,10 +1,16 @@
 """Run times of pods: declared ones, observed ones, and the expected end of a running pod.
 
-A pod declares its run time with `spec.activeDeadlineSeconds`, which the kubelet enforces, or with an estimate: the
-annotation `volcano.sh/running-estimate` on the pod or else on its PodGroup, or else the vcjob's `spec.runningEstimate`.
-Nothing enforces an estimate, so a namespace whose pod outruns one loses its credit: its estimates are ignored for
-`NO_CREDIT_S`. The time limit of a pod's queue counts as declared too. The run times of finished jobs are recorded, and
-can count as known for pods of the same form.
+A pod's run time can be declared in three ways:
+
+- By `spec.activeDeadlineSeconds`, which the kubelet enforces.
+- By the time limit of the pod's queue.
+- By an estimate. The estimate is the annotation `volcano.sh/running-estimate` on the pod, or else on the PodGroup, or
+  else the vcjob's `spec.runningEstimate`.
+
+Nothing enforces an estimate. So if a pod exceeds its estimate, its namespace loses its *credit*: the namespace's
+estimates are ignored for `NO_CREDIT_S`.
+
+The run times of finished jobs are recorded too. They can serve as the known run time of pods of the same form.
 """
 
 import math
@@ -41,12 +47,13 @@ _read = lru_cache(maxsize=1024)(parse_duration)
 
 
 class Lengths:
-    """Records recent run times of jobs, predicts when pods end, and tracks whose estimates are trusted.
+    """Records recent run times of jobs, predicts when pods end, and tracks which namespaces' estimates are trusted.
 
-    A namespace has credit while its estimates are trusted. `estimates` has the `runningEstimate` of vcjobs by
-    `scoped_uid`, and `last_charge` returns what a finished pod has freed. `credit_changes` grows whenever a namespace
-    loses or regains its credit, or the time limit of a running job changes. `finished` has the jobs whose end the last
-    call of `observe` saw.
+    - `estimates`: the `runningEstimate` of each vcjob, by `scoped_uid`.
+    - `last_charge`: a callback that returns the resources that a finished pod has freed.
+    - `credit_changes`: a counter that grows when trust in a namespace is lost or regained, or when the time limit of a
+      running job changes.
+    - `finished`: the jobs that the last call of `observe` found finished.
     """
 
     def __init__(self, estimates: Mapping[str, str], last_charge: Callable[[Task], Request]) -> None:
@@ -59,8 +66,9 @@ class Lengths:
         self.finished: list[Job] = []
 
     def observe(self, jobs: Iterable[Job], now: float, faults: ObjectFaults) -> None:
-        """Record the run times of the jobs in `jobs` that have just finished, and trust the estimates of namespaces
-        again whose penalty has expired.
+        """Record the run time of each of `jobs` that has just finished.
+
+        Also trust a namespace's estimates again if its penalty for exceeding an estimate has expired.
         """
         for namespace in [namespace for namespace, until in self._no_credit.items() if until <= now]:
             del self._no_credit[namespace]
@@ -92,8 +100,9 @@ class Lengths:
             self._alike.popitem(last=False)
 
     def note_overrun(self, task: Task, now: float, *, strict: bool = False) -> None:
-        """Stop trusting the estimates of a pod's namespace if the pod, which has run until `now`, has exceeded its
-        estimate. With `strict` there is no tolerance.
+        """If a pod that has run until `now` has exceeded its estimate, stop trusting the estimates of its namespace.
+
+        A small excess is tolerated, unless `strict` is set.
         """
         estimate, started = self.estimate_s(task), _started(task)
         if estimate is None or started is None:
@@ -165,9 +174,9 @@ class Lengths:
     def expected_ends(self, tasks: Collection[Task], now: float, *, learned: bool) -> list[float]:
         """Return the expected end of each pod of one node as a unix time; infinity for a pod that never ends.
 
-        A pod whose end is unknown or has passed is compared with the recorded jobs that ran longer than it has so far.
-        The quantile is chosen so that all pods of the node end in time with a probability of one half. A node with one
-        pod is therefore expected to be free sooner than one with eight.
+        If a pod's end is unknown or has passed, `left_s` estimates it from the recorded run times. The estimates are
+        chosen so that, with a probability of one half, all pods of the node end in time. A node with one pod is
+        therefore expected to be free sooner than a node with eight.
         """
         endless, known = [never_ends(task) for task in tasks], self.known_ends(tasks, now, learned=learned)
         chance, ends = 0.5 ** (1 / max(1, endless.count(False))), []
@@ -180,8 +189,11 @@ class Lengths:
         return ends
 
     def last_guessed_end(self, tasks: Collection[Task], now: float, *, learned: bool) -> float:
-        """Return the unix time by which all of these pods that have no known end will have ended, with a probability
-        of about one half. The pods of a job end together, and at most `GUESSED_JOBS` jobs count."""
+        """Estimate when the last of the `tasks` without a known end will have ended. Return a unix time.
+
+        The estimate holds with a probability of about one half. The pods of one job are assumed to end together. At
+        most `GUESSED_JOBS` jobs enter the probability.
+        """
         known = self.known_ends(tasks, now, learned=learned)
         guessed = [task for task in tasks if task.status != RELEASING and known.get(task, now) <= now]
         if not guessed:
@@ -190,8 +202,12 @@ class Lengths:
         return now + max([self.left_s(task, now, chance) for task in guessed])
 
     def left_s(self, task: Task, now: float, chance: float) -> float:
-        """Return the seconds within which a pod of unknown run time ends with the probability `chance`. A pod that has
-        outlasted all recorded jobs is taken to run as long again with a probability of one half."""
+        """Estimate how many more seconds a pod of unknown run time runs. The pod ends by then with the probability
+        `chance`.
+
+        The estimate comes from the recorded jobs that ran longer than the pod has so far. If there are none, the pod is
+        assumed to have an even chance of running as long again.
+        """
         started = _started(task)
         ran_s = now - started if started is not None else 0.0
         lengths = self._sorted = self._sorted or sorted(self._seen)
@@ -239,7 +255,9 @@ def never_ends(task: Task) -> bool:
 
 
 def likely_ends(task: Task, waiting: Job, now: float) -> bool:
-    """Return whether a pod is likely enough to end that the quota or cap it occupies should be reserved for the job
+    """Return whether a pod will probably end, so that the job `waiting` can count on the quota or cap that it frees.
+
+    A pod that never ends does not qualify. Nor does a pod that is older than both `LASTING_S` and half the age of
     `waiting`.
     """
     return task.created > now - max(LASTING_S, (now - waiting.created) / 2) and not never_ends(task)

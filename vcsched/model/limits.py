@@ -112,8 +112,9 @@ def _node_affinity(affinity: NodeAffinity) -> list[Size]:
 
 
 def _selectors(name: str, selectors: list[LabelSelector | None], keys: int, values: int) -> list[Size]:
-    """Return the total numbers of keys and values in label selectors, added to `keys` and `values`, each with its
-    limit.
+    """Count the keys and the values in label selectors, starting from the counts `keys` and `values`.
+
+    Return (description, count, limit) once for the keys and once for the values.
     """
     for selector in selectors:
         if selector is not None:

@@ -20,8 +20,11 @@ _OWN_NAMESPACE: Final = "namespace/"
 
 
 class Verdict(NamedTuple):
-    """Whether a NamespaceQueue may be used. `top` is the cluster Queue above it, or "" if there is none. `reason` is ""
-    if the NamespaceQueue is ready; otherwise `message` says what to change.
+    """Whether a NamespaceQueue may be used.
+
+    - `top`: the cluster Queue above the NamespaceQueue, or "" if there is none.
+    - `reason`: why the NamespaceQueue is not ready, or "" if it is ready.
+    - `message`: what to change to make it ready.
     """
 
     top: str
@@ -31,7 +34,10 @@ class Verdict(NamedTuple):
 
 
 def queue_name(reference: str, namespace: str) -> str:
-    """Return the name of the queue that a job of this namespace refers to. It is never one of another namespace."""
+    """Return the name of the queue that a job in `namespace` means by `reference`.
+
+    The result is never a NamespaceQueue of another namespace.
+    """
     if "/" not in reference or reference.startswith(f"{namespace}/"):
         return reference
     return f"{namespace}/{reference.removeprefix(_OWN_NAMESPACE)}"
@@ -45,9 +51,10 @@ def parent_name(obj: NamespaceQueue) -> str:
 
 
 def judge(objects: Mapping[str, NamespaceQueue], queues: Mapping[str, Queue], has_tree: bool) -> dict[str, Verdict]:
-    """Decide for each NamespaceQueue whether it is authorized and ready. Where siblings together ask for more than
-    their parent has, the older ones are ready. `has_tree` says whether the capacity plugin runs with a hierarchy, and
-    without proportion.
+    """Decide for each NamespaceQueue whether it is authorized and ready.
+
+    If siblings together ask for more than their parent has, the older siblings get precedence. `has_tree` says that the
+    capacity plugin is enabled with a hierarchy, and that the proportion plugin is not enabled.
     """
     chains = {key: _ancestors(key, objects) for key in objects}
     verdicts: dict[str, Verdict] = {}
@@ -78,8 +85,9 @@ def judge(objects: Mapping[str, NamespaceQueue], queues: Mapping[str, Queue], ha
 
 
 def _ancestors(key: str, objects: Mapping[str, NamespaceQueue]) -> list[str]:
-    """Return the names of a NamespaceQueue's ancestors, up to the first that is not a NamespaceQueue or that closes a
-    cycle.
+    """Return the names of a NamespaceQueue's ancestors, nearest first.
+
+    The list ends with the first name that is not a NamespaceQueue, or that closes a cycle.
     """
     chain, seen = [parent_name(objects[key])], {key}
     while chain[-1] in objects and chain[-1] not in seen:

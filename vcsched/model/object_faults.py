@@ -44,10 +44,12 @@ class QueueError(Exception):
 class ObjectFaults:
     """Tracks the jobs, queues and nodes that are stopped because their bookkeeping raised an error.
 
-    `new` has the errors that are not reported yet, and `retry_at` the steady time of each reported object's next
-    attempt. `stopped` has the queues and nodes, each with only the type of its error, because the message may name any
-    team's objects. Objects in `on_trial` are tried again in this session, and stay stopped until the session has ended
-    without their error.
+    - `new`: the errors that are not reported yet.
+    - `retry_at`: for each reported object, the monotonic time of its next attempt.
+    - `stopped`: the stopped queues and nodes, each with the type of its error. The error's message is left out, because
+      it may name any team's objects.
+    - `on_trial`: the queues and nodes that this session tries again. They stay stopped until the session has ended
+      without another error for them.
     """
 
     def __init__(self, queues: Mapping[str, Queue]) -> None:
@@ -69,7 +71,7 @@ class ObjectFaults:
         return Isolation(self, task.node if task.job is None else task.job)
 
     def select(self, jobs: Iterable[Job], test: Callable[[Job], object]) -> list[Job]:
-        """Return the jobs that pass a test. One for which the test raises an error is stopped, and left out."""
+        """Return the jobs that pass `test`. If `test` raises an error for a job, that job is stopped and left out."""
         found = []
         for job in jobs:
             try:
@@ -80,7 +82,9 @@ class ObjectFaults:
         return found
 
     def add(self, subject: Job | Queue | Node, error: BaseException) -> None:
-        """Stop an object because of an error. Further errors are dropped until it is tried again."""
+        """Stop an object because of an error. Further errors of the same object are ignored until the object is
+        retried.
+        """
         if not isinstance(subject, (Queue, Node)):
             if not subject.fault:
                 subject.fault, self.new[subject] = self.text_of(error), error
@@ -98,8 +102,10 @@ class ObjectFaults:
         return f", in plugin {plugin}" if (plugin := self.culprit(error)) else ""
 
     def stop_queued_jobs(self) -> None:
-        """Stop the waiting jobs in and below the stopped queues. The root stops no other queue, or its fault would stop
-        the whole cluster."""
+        """Stop the waiting jobs of each stopped queue and of its descendants.
+
+        An error of the root queue does not spread to other queues, because that would stop the whole cluster.
+        """
         for queue in self._queues.values():
             for above in with_named_parents(queue, self._queues):
                 if above in self.stopped and (above is queue or above.name != ROOT):

@@ -23,8 +23,10 @@ def unready_condition(obj: NodeObject) -> NodeCondition | None:
 
 
 def tolerated_outage_s(pod: Pod, *, is_unreachable: bool) -> float:
-    """Return how many seconds a pod tolerates that its node is unreachable (with `is_unreachable`) or not ready. Return
-    0 for a terminating pod.
+    """Return for how many seconds a pod tolerates an outage of its node; 0 for a terminating pod.
+
+    `is_unreachable` selects the taint for an unreachable node. Otherwise the taint for a node that is not ready
+    applies.
     """
     taint = Taint(key=TAINT_UNREACHABLE if is_unreachable else TAINT_NOT_READY, effect=NO_EXECUTE)
     return 0.0 if pod.metadata.deletion_timestamp is not None else tolerated_s(taint, pod.spec.tolerations)

@@ -1,8 +1,8 @@
-"""What annotations, labels, gates and names of pods and PodGroups mean.
+"""What the annotations, labels, gates and names of pods and PodGroups mean.
 
-Each function says what a value that cannot be read means. None raises an error, since a typing error in an annotation
-must not stop others. Functions named `group_…` read a PodGroup, the others a pod. Spec 01 §2.1, §2.5, §3.2, spec
-03 §11, spec 08 §1.2.
+No function here raises an error, since a typing error in one pod's annotation must not stop other pods. Each function
+says how it treats an invalid value. Functions named `group_…` read a PodGroup, and the others read a pod. Spec 01 §2.1,
+§2.5, §3.2, spec 03 §11, spec 08 §1.2.
 """
 
 from typing import Final
@@ -55,8 +55,9 @@ def stop_reason(pod: Pod) -> str:
 
 
 def charged_queue(pod: Pod) -> str | None:
-    """Return the queue that a scheduler has recorded on a pod: "" if it counts against none, and None without a
-    record.
+    """Return the name of the queue that a pod counts against, as a scheduler has recorded it on the pod.
+
+    Return "" if the record says "no queue", and None if there is no record.
     """
     return next((each.message for each in pod.status.conditions if each.type == CHARGED_TO), None)
 
@@ -67,8 +68,9 @@ def bare_group_name(pod: Pod) -> str:
 
 
 def bare_group_minimum(pod: Pod) -> int:
-    """Return the gang size that an annotation states on a pod without a PodGroup; 1 if the pod has no controller or no
-    valid annotation (spec 08 §1.3).
+    """Return the gang size from the annotation of a pod that has no PodGroup (spec 08 §1.3).
+
+    Return 1 if the pod has no controller, or no valid annotation.
     """
     text = pod.metadata.annotations.get(GROUP_MIN_MEMBER)
     said = parse_int(text, 32) if text and _controller(pod) else None
@@ -152,7 +154,7 @@ def _preemptable(meta: ObjectMeta, default: bool) -> bool:
 
 
 def disruption(pod: Pod) -> str:
-    """Return the reason of the pod's first DisruptionTarget condition; "" unless that is true."""
+    """Return the reason of a pod's first DisruptionTarget condition, if that condition is True; otherwise ""."""
     said = next((c for c in pod.status.conditions if c.type == DISRUPTION_TARGET), None)
     return said.reason if said is not None and said.status == "True" else ""
 
@@ -163,8 +165,10 @@ def is_ready(pod: Pod) -> bool:
 
 
 def is_disrupted(pod: Pod) -> bool:
-    """Return whether a pod ends because of a disruption, either of the pod itself or, as the retry controller has
-    recorded, of another pod of its gang.
+    """Return whether a pod ends because of a disruption.
+
+    The disruption may have hit the pod itself, or another pod of its gang. The retry controller records the second case
+    on the pod.
     """
     follows = any(c.type == OWN_FAILURE and c.reason in (PEER_DISRUPTED, GANG_RESTARTED) for c in pod.status.conditions)
     return follows or bool(disruption(pod))
@@ -181,14 +185,17 @@ def is_released(pod: Pod) -> bool:
 
 
 def is_counted_success(pod: Pod) -> bool:
-    """Return whether a pod has succeeded while its Job still tracks it. Kubernetes then counts it as a success and does
-    not replace it, even if it was evicted.
+    """Return whether a pod has succeeded while its Job still tracks the pod.
+
+    Kubernetes then counts the pod as a success and does not replace it, even if the pod was evicted.
     """
     return pod.status.phase == "Succeeded" and JOB_TRACKING in pod.metadata.finalizers
 
 
 def was_stopped(pod: Pod) -> bool:
-    """Return whether a pod was deleted while it ran, unless its Job has counted it as a success all the same."""
+    """Return whether a pod was deleted while it ran. Return False if the pod's Job still counts the pod as a
+    success.
+    """
     return pod.metadata.deletion_timestamp is not None and was_interrupted(pod) and not is_counted_success(pod)
 
 

@@ -1,4 +1,7 @@
-"""The protections from eviction that have no end, and the pods that they cover. `work` has the minimum run time."""
+"""The protections from eviction that never expire, and the pods that they cover.
+
+The minimum run time, which does expire, is in the module `work`.
+"""
 
 from collections import Counter
 from typing import TYPE_CHECKING, Final
@@ -18,8 +21,9 @@ SYSTEM_CLASSES: Final = frozenset({"system-cluster-critical", "system-node-criti
 
 
 def stated_protection(task: Task, *, by_group: bool) -> str:
-    """Return the annotation or priority class that protects a pod from eviction, or "". With `by_group`, its PodGroup's
-    annotation counts too, as it does for the gang actions.
+    """Return the annotation or priority class that protects a pod from eviction, or "".
+
+    With `by_group`, the annotation on the pod's PodGroup counts too. The gang actions use that rule.
     """
     if not task.preemptable or (by_group and task.job is not None and not is_gang_victim(task.job.obj)):
         return f'{PREEMPTABLE}: "false"'
@@ -28,15 +32,18 @@ def stated_protection(task: Task, *, by_group: bool) -> str:
 
 
 def is_reclaimable(task: Task) -> bool:
-    """Return whether reclaim may consider a pod as a victim: the pod is preemptable or has lost its protection
-    (`is_exposed`), and its queue's own share does not shelter it.
+    """Return whether reclaim may consider a pod as a victim.
+
+    The pod must be preemptable, or must have lost its protection (`Task.is_exposed`). It also must not be protected by
+    its queue's own share (`Task.is_sheltered`).
     """
     return (task.preemptable or task.is_exposed) and not task.is_sheltered
 
 
 def is_waived(victim: Task, evictor: Job | None) -> bool:
-    """Return whether `evictor` may ignore the victim's protection from eviction. It may if the victim is exposed
-    (`Task.is_exposed`) and belongs to another queue.
+    """Return whether the job `evictor` may ignore a victim's protection from eviction.
+
+    That is allowed if the victim is exposed (`Task.is_exposed`), and is in another queue than `evictor`.
     """
     return (
         victim.is_exposed and evictor is not None and victim.job is not None and evictor.queue is not victim.job.queue
@@ -44,12 +51,14 @@ def is_waived(victim: Task, evictor: Job | None) -> bool:
 
 
 def protected_units(job: Job, protects: Callable[[Task], object], pending: Sequence[Task] = ()) -> list[list[Task]]:
-    """Return the pods of a job that are protected from eviction, grouped into units that are protected together. Placed
-    pods and `pending` are considered.
+    """Return the pods of a job that are protected from eviction, grouped into units that are protected together.
 
-    A gang cannot lose part of its minimum, so one protected pod protects the whole minimum, which is the first unit.
-    Each further protected pod is a unit of its own. Pods on the job's fullest nodes come first, so that whole nodes are
-    left over if a share covers only some units.
+    The job's placed pods and the `pending` pods are considered. A gang cannot lose part of its minimum, so one
+    protected pod protects the whole minimum. The minimum is the first unit. Each further protected pod is a unit of its
+    own.
+
+    Pods on the nodes with the most protected pods come first. So if a queue's share covers only some units, the
+    uncovered pods tend to free whole nodes.
     """
     placed = [task for task in job.tasks.values() if task.status in HOLDING]
     protected = {task for task in (*placed, *pending) if protects(task)}

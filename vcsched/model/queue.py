@@ -82,17 +82,18 @@ def lineage(queue: Queue | None, queues: Mapping[str, Queue], default_parent: st
 
 
 def with_named_parents(queue: Queue | None, queues: Mapping[str, Queue]) -> list[Queue]:
-    """Return a queue and the ancestors from which it inherits annotations. The root is included only if a `spec.parent`
-    names it.
+    """Return a queue and the ancestors from which it inherits annotations.
+
+    The root queue is included only if one of these queues names the root in `spec.parent`.
     """
     return lineage(queue, queues, "")
 
 
 class Queues:
-    """The union of several collections of queues.
+    """The union of several collections of queues. `rows` is a bit set of the queues' rows.
 
-    `rows` is a bit set of the queues' rows. Hundreds of queues may wait while only a few get a turn, and the bit set
-    finds them without visiting each queue.
+    Hundreds of queues may have waiting jobs while a session tries only a few queues. The bit set finds these few
+    without visiting each queue.
     """
 
     __slots__ = ("_parts", "rows")

@@ -1,6 +1,7 @@
-"""The time limits and idle times that a Queue states in annotations, and inherits from its parents.
+"""The time limits and idle times that a Queue states in annotations, or inherits from its parents.
 
-A child can only lower the maximum. Of the other settings, the nearest counts, and `0` turns an inherited one off.
+For the maximum run time, the lowest value counts, so a child can only lower it. For each other setting, the nearest
+queue that states a value decides. The value `0` turns an inherited setting off.
 """
 
 from collections.abc import Mapping, Sequence
@@ -25,7 +26,10 @@ class QueueTimes(NamedTuple):
 
 
 def queue_times(lineage: Sequence[Mapping[str, str]]) -> QueueTimes:
-    """Return the settings of a queue from the annotations of itself and of its named parents, nearest first."""
+    """Return a queue's time limits and idle times.
+
+    `lineage` has the annotations of the queue and of each ancestor, nearest first.
+    """
     default, most, warn, end = (
         [seconds for each in lineage if key in each and (seconds := _seconds(each[key])) is not None] or [inf]
         for key in KEYS

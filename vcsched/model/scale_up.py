@@ -43,10 +43,12 @@ MOVES: Final[dict[Phase, tuple[tuple[Phase, ...], str]]] = {
 
 
 def pause_end(steady: float, failures: int, wasteful: int) -> float:
-    """Return when a job asks again after so many failed attempts, of which `wasteful` have kept bought nodes empty.
+    """Return the monotonic time at which a job may ask the autoscaler for nodes again.
 
-    Long pauses end on a common half hour. Each attempt restarts the Cluster Autoscaler's idle timers, so jobs that
-    asked in turn would keep empty nodes for ever.
+    `failures` counts the job's failed attempts. `wasteful` counts the attempts among them that kept new nodes empty.
+
+    Long pauses of all jobs end together, on a multiple of half an hour. Each attempt restarts the Cluster Autoscaler's
+    idle timers, so jobs that asked one after another would keep empty nodes alive for ever.
     """
     round_s = BACK_OFF.most_s
     pause_s = min(DAY_S, max(BACK_OFF.pause("", 0.0, failures).until, WASTE_PAUSE_S * 8.0 ** (min(wasteful, 4) - 1)))
@@ -117,12 +119,14 @@ class ScaleUp:
 
     @property
     def holds(self) -> bool:
-        """Whether arriving nodes are held for the job, provided that it is a gang."""
+        """Whether new nodes are held for the job when they arrive. This matters only if the job is a gang."""
         return self.is_open and (self.is_ordered or bool(self.types))
 
     @property
     def has_turn(self) -> bool:
-        """Whether the queues' capabilities have allowed the job's first attempt to start."""
+        """Whether the job may start its first attempt: the queue capabilities allow it, and it has not started or
+        failed.
+        """
         return bool(self.granted) and not (self.has_started or self.cause)
 
     @property
@@ -154,7 +158,7 @@ class ScaleUp:
         self.due = self.paused_until = pause_end(steady, self.failures, len(self.wasteful))
 
     def end_pause(self, at: float = 0.0) -> None:
-        """End the pause now, or at the latest at a steady time."""
+        """Make the pause end no later than the monotonic time `at`; by default, at once."""
         self.paused_until, self.due = min(at, self.paused_until), min(at, self.due)
 
     def forget(self) -> None:

@@ -62,8 +62,10 @@ class SubJob:
         return self.min_available - self._counted() - readiness.waiting(self.counts)
 
     def _counted(self) -> int:
-        """Return how many pods count towards the sub-group's minimum. Pods that succeeded before a scheduler restart
-        have no known sub-group, so they are assumed to make up for pods that this one lacks.
+        """Return how many pods count towards the sub-group's minimum.
+
+        Succeeded pods that were deleted before a scheduler restart have no known sub-group. They are assumed to belong
+        to this sub-group, as far as it lacks pods.
         """
         counted, restored = readiness.counted(self.counts), self.job.restored
         if restored and self.policy:

@@ -32,13 +32,16 @@ Counts = list[int]  # tasks per status, then best-effort pending tasks
 @mypyc_attr(weakrefs=True)
 @dataclass(frozen=True, slots=True, eq=False, weakref_slot=True)
 class Request:
-    """The resource requests of a pod. Equal requests share one instance. Values are integral floats in the unit of
-    their column.
+    """The resource requests of a pod. Equal requests share one instance.
 
-    `items` holds (column, value) for every requested resource, even if the value is 0, with cpu and memory first.
-    `best_effort` is true if only `pods` is requested. If the devices that a pending pod takes depend on its node, the
-    values are lower bounds, and `most` has the upper bounds. GPU types are in `items`, but not in `by_name`, where each
-    GPU counts once.
+    Values are integral floats in the unit of their column.
+
+    - `items`: (column, value) for every requested resource, even if the value is 0. Cpu and memory come first. GPU
+      types are included.
+    - `by_name`: the values by resource name, without GPU types, so that each GPU counts once.
+    - `best_effort`: true if only `pods` is requested.
+    - `most`: the upper bounds, if the devices that a pending pod takes depend on its node. The other values are then
+      lower bounds.
     """
 
     items: tuple[tuple[int, float], ...]
@@ -64,7 +67,7 @@ class Request:
         return self if self.types is None else self.types.plain
 
     def as_pending(self) -> Request:
-        """Return the request as it was before placement, without a GPU type that follows only from the pod's node."""
+        """Return the request as it was before placement: without the GPU type that the pod got from its node."""
         return self if self.types is None else self.types.pending or self
 
     def as_demand(self) -> Request:
@@ -73,9 +76,13 @@ class Request:
 
 
 class RequestTypes:
-    """The GPU types of a request. `scope` has the columns of the types that the pod can use, and `amounts` what it is
-    charged by name. `plain`, `pending` and `demand` are what `Request.without_types`, `as_pending` and `as_demand`
-    return.
+    """The GPU types of a request.
+
+    - `scope`: the columns of the GPU types that the pod can use.
+    - `amounts`: what the pod is charged, by the resource name of each type.
+    - `plain`: the result of `Request.without_types`.
+    - `pending`: the result of `Request.as_pending`.
+    - `demand`: the result of `Request.as_demand`.
     """
 
     __slots__ = ("amounts", "demand", "pending", "plain", "scope")
@@ -100,8 +107,11 @@ class Nomination(NamedTuple):
 
 
 class Attempt(NamedTuple):
-    """The state of a task in a statement that was undone. Pod conditions are derived from it (spec 01 §2.7). It is
-    kept until the job is tried again, so a job that is skipped keeps its old reasons."""
+    """The status and node that a task had in a statement that was undone (spec 01 §2.7).
+
+    The pod's condition is derived from this record. The record is kept until the job is tried again, so a skipped job
+    keeps its old reasons.
+    """
 
     status: int
     node: Node | None
@@ -239,8 +249,9 @@ class Task:
 
     @property
     def has_foreign_gate(self) -> bool:
-        """Whether the task is held back because its pod is invalid or has a scheduling gate other than the queue
-        allocation gate (spec 04 §2.8).
+        """Whether the task is held back by something other than the queue allocation gate (spec 04 §2.8).
+
+        That can be another scheduling gate, or the pod being invalid.
         """
         return self.gated and (self.flaw != "" or self.gates != (QUEUE_ALLOCATION_GATE,))
 

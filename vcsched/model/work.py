@@ -128,8 +128,9 @@ def scheduled_at(task: Task) -> datetime | None:
 
 
 def _asked_runtime_s(task: Task, queues: Mapping[str, Queue]) -> float:
-    """Return the longest of the minimum run times that a pod, its PodGroup and its queue state. A queue that states
-    none inherits its parent's.
+    """Return the longest minimum run time that is stated on a pod, on its PodGroup or on its queue.
+
+    A queue that states none inherits the value of its parent.
     """
     job = task.job
     longest = _stated_s(task.pod.metadata.annotations) or 0.0

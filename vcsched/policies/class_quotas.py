@@ -1,7 +1,8 @@
-"""Applies the ResourceQuotas of a priority class to the jobs that have this class while their pods do not.
+"""Applies the ResourceQuotas of a priority class to jobs that have the class although their pods do not.
 
-The API server sees only the classes of pods, but jobs are ordered by that of their vcjob, PodGroup or other owner. Such
-a job is charged here as if its pods had its class. If a quota does not cover that, it has the priority of those pods.
+The API server checks only the classes of pods. But a job is ordered by the class of its vcjob, PodGroup or other owner.
+So this module charges such a job as if its pods had the job's class. If that exceeds a quota, the job gets the priority
+of its pods.
 """
 
 from collections import Counter
@@ -23,7 +24,11 @@ if TYPE_CHECKING:
 
 
 class _Charge(NamedTuple):
-    """A job's usage that the API server has not charged, by quota name, and its priority if a quota is exceeded."""
+    """What one job is charged against the quotas of its priority class.
+
+    - `usage`: the amounts that the API server has not charged, by quota name.
+    - `priority`: the priority that the job gets if it exceeds a quota.
+    """
 
     usage: dict[str, Amounts]
     priority: int
@@ -55,7 +60,10 @@ class ClassQuotas(Policy):
             self._read_quotas(namespace, without=name)
 
     def _read_quotas(self, namespace: str, without: str = "") -> None:
-        """Read the quotas of a namespace again, and have its jobs checked against them before the next session."""
+        """Reread the quotas of a namespace, except the one named `without`.
+
+        The namespace's jobs are checked against the quotas before the next session.
+        """
         quotas = self._cache.cluster_state.quotas.get(namespace, {})
         new = {name: quota for name, quota in quotas.items() if name != without and rules.selects_by_class(quota)}
         old = self._quotas.pop(namespace, {})
@@ -117,7 +125,10 @@ class ClassQuotas(Policy):
         return _Charge(usage, min([spec.priority or 0 for spec in specs.values()], default=stated))
 
     def _judge(self, charges: dict[Job, _Charge], quotas: dict[str, ResourceQuota]) -> None:
-        """Charge the running jobs first, then the oldest. Lower the priority of each that a quota does not cover."""
+        """Charge jobs against `quotas`, and lower the priority of each job that exceeds one.
+
+        Running jobs are charged first, and older jobs before newer ones.
+        """
         left = {
             (name, entry, rules.charged_as(entry)): hard - rules.read(quota.status.used).get(entry, NONE)
             for name, quota in quotas.items()

@@ -1,12 +1,17 @@
-"""Enforces `spec.allowedNamespaces` of Queues for jobs. Volcano reads it only for NamespaceQueues (spec 12).
+"""Enforces `spec.allowedNamespaces` of Queues for jobs. Volcano reads that field only for NamespaceQueues (spec 12).
 
-Users can edit everything that names a queue, so `Job.named_queue` is only a request. This module grants it or sets
-`Job.denial`, with which `Session.valid` starts no pod of the job. A denied job that has not started is detached, so no
-action or plugin sees it. One that has started stays in the queue of its pods, where it is charged and can be reclaimed.
+Users can edit everything that names a queue, so `Job.named_queue` is only a request. This module either grants the
+request or sets `Job.denial`. `Session.valid` starts no pod of a denied job.
 
-That queue is recorded in a pod condition, which users can neither create nor change. The next scheduler needs it to
-tell a narrowed list from a forbidden move, and the history books by it. Jobs are judged when a session begins, so the
-order of events does not matter. While no Queue has a list, nothing is judged or written.
+- A denied job that has not started is taken out of its queue, so no action or plugin sees it.
+- A denied job that has started stays in the queue in which its pods started. It is charged there, and can be reclaimed.
+
+The queue in which a pod started is recorded in a pod condition, which users can neither create nor change. After a
+restart, the record shows whether a job was moved to a forbidden queue or its queue's list was narrowed. The history
+also attributes usage by this record.
+
+Jobs are checked when a session begins, so the order of events does not matter. While no Queue has a list, nothing is
+checked or written.
 """
 
 from collections.abc import Mapping
@@ -49,9 +54,10 @@ class QueueAccess(Policy):
 
     @override
     def configure(self, configuration: Configuration) -> None:
-        """Turn `allowedNamespaces` on or off.
+        """Turn the enforcement of `allowedNamespaces` on or off.
 
-        Detached jobs are marked as changed, so that new plugins see any that return.
+        Jobs that were taken out of their queue are marked as changed. So the newly loaded plugins see each job that
+        returns to its queue.
         """
         self._is_enforced, self._version = not configuration.compatibility.ignores_allowed_namespaces, -1
         state = self._cache.cluster_state
@@ -77,8 +83,9 @@ class QueueAccess(Policy):
                 self._judge(job)
 
     def _accept_started(self) -> None:
-        """Record the queue of all started pods when the first `allowedNamespaces` list appears, as all were allowed so
-        far.
+        """Record the current queue on every started pod, when the first `allowedNamespaces` list appears.
+
+        Until then every queue was allowed, so these pods need no check.
         """
         for job in self._cache.cluster_state.attached.values():
             if job.queue_name in self._queues:
@@ -87,7 +94,9 @@ class QueueAccess(Policy):
                         task.queue_name = job.queue_name
 
     def _started(self, job: Job) -> list[Task]:
-        """Return the pods of a job that are on nodes or, if there are none, those that have ended there."""
+        """Return a job's pods that are on nodes. If there are none, return the job's pods that ran on a node and have
+        ended.
+        """
         if job.is_all_pending():
             return []
         tasks = [task for task in job.tasks.values() if task.node_name and not task.is_placeholder]
@@ -127,7 +136,10 @@ class QueueAccess(Policy):
         return ""
 
     def _obstacle(self, queue: str, recorded: set[str]) -> str:
-        """Return why started pods, recorded in the queues `recorded`, cannot be charged to `queue`; "" if they can."""
+        """Return why a job's started pods cannot be charged to `queue`, or "" if they can.
+
+        `recorded` has the queue names that are recorded on these pods.
+        """
         if not queue:
             return "it has no PodGroup"
         if self._can_be_charged(queue) and recorded <= {queue, ""}:  # no move
@@ -136,15 +148,19 @@ class QueueAccess(Policy):
         return f"queue {queue} {obstacle}; use another queue" if obstacle else ""
 
     def _can_be_charged(self, name: str) -> bool:
-        """Return whether a queue exists, and is not a NamespaceQueue outside the limits of every cluster Queue."""
+        """Return whether pods can be charged to the queue with this name.
+
+        The queue must exist. A NamespaceQueue must also be subject to the limits of some cluster Queue.
+        """
         queue = self._cache.cluster_state.queues.get(name)
         return queue is not None and (not queue.fault or bool(queue.obj.spec.parent))
 
     def _queue_of_denied(self, job: Job, recorded: set[str]) -> str:
         """Return the queue that the started pods of a denied job count against, or "" if there is none.
 
-        `recorded` has the queues that are recorded on those pods. They stay in a queue that now excludes them only if
-        all of them were in it, so that no pod gets into the queue by joining the job.
+        `recorded` has the queue names that are recorded on these pods. If all pods name the same queue, they stay
+        there, even if that queue now excludes their namespace. Otherwise only a queue that allows the namespace is
+        chosen. So a pod cannot get into a forbidden queue by joining the job.
         """
         if not recorded:
             return ""
@@ -158,10 +174,11 @@ class QueueAccess(Policy):
         )
 
     def _record(self, started: list[Task], queue: str, *, is_excluded: bool) -> None:
-        """Record on a job's started pods which queue they count against, in a condition once their bind is confirmed.
+        """Record on a job's `started` pods that they count against `queue`.
 
-        A pod that has ended keeps its condition, and gets one only if the history would otherwise attribute it to a
-        queue that excludes it.
+        The pod condition is written once a pod's bind is confirmed. A pod that has ended keeps its old condition. If
+        such a pod has none, it gets one only with `is_excluded`. The history would otherwise attribute the pod to a
+        forbidden queue.
         """
         options = self._cache.options
         for task in started:
@@ -174,7 +191,7 @@ class QueueAccess(Policy):
 
 
 def _obstacles(queues: Mapping[str, Queue], has_tree: bool) -> dict[str, str]:
-    """Return for each queue why no started job may move into it, or ""."""
+    """Return, by queue name, why a started job may not move into that queue; "" if it may."""
     parents = {ROOT, *[queue.obj.spec.parent for queue in queues.values() if has_tree]}
     found: dict[str, str] = {}
     for name, queue in queues.items():
@@ -188,10 +205,11 @@ def _obstacles(queues: Mapping[str, Queue], has_tree: bool) -> dict[str, str]:
 
 
 def _restrictions(queues: Mapping[str, Queue]) -> Restrictions:
-    """Return the `allowedNamespaces` lists that apply to each queue: its own and those of its ancestors.
+    """Return the `allowedNamespaces` lists that apply to each queue: the queue's own list and the lists of its
+    ancestors.
 
-    A list that is empty or has `*` restricts nothing. The root's list is not inherited: it may have been written for
-    NamespaceQueues, and would close the whole cluster.
+    A list that is empty or has `*` restricts nothing. The root queue's list is not inherited. That list may have been
+    written for NamespaceQueues, and inheriting it would close the whole cluster.
     """
     lists: dict[str, frozenset[str]] = {}
     for name, queue in queues.items():

@@ -1,4 +1,7 @@
-"""Builds notes that tell a pending job which queues borrowed its queue's share, or that it would have to borrow."""
+"""Builds notes about borrowing for a pending job.
+
+A note says either which queues have borrowed the share of the job's queue, or that the job would have to borrow.
+"""
 
 from typing import TYPE_CHECKING, Final
 
@@ -37,7 +40,10 @@ class Borrowers:
         return self._owing(queue, name, amount) or {}
 
     def _owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float] | None:
-        """Return the borrowed amounts by queue, or None unless the share of `queue` has `amount` to spare."""
+        """Return how much of the resource `name` each queue has borrowed, largest first.
+
+        Return None if `queue` would exceed its share with `amount` more, or if the shares are unknown.
+        """
         state, shares = self._state, self._shares_of(name)
         if shares is None:
             return None
@@ -61,8 +67,12 @@ class Borrowers:
         return shares
 
     def beyond_share(self, queue: Queue, name: str, amount: float) -> list[Why]:
-        """Return a note if `queue` cannot reclaim a resource from other queues, as `amount` more would exceed its
-        share. A zero share of CPU or memory gives no note, because such a queue is judged by its devices."""
+        """Return a note if `queue` would exceed its share with `amount` more of the resource `name`, and so cannot
+        reclaim.
+
+        No note is given if the queue's share of CPU or memory is 0, because only the devices of such a queue are
+        compared with its share.
+        """
         if not self._reclaims or (shares := self._shares_of(name)) is None:
             return []
         column, least = self._state.space.index[name], tolerance(name)
@@ -74,7 +84,10 @@ class Borrowers:
         return [messages.WOULD_BORROW(queue=queue.name, total=human(name, used + amount), **facts)]
 
     def notes(self, queue: Queue, name: str, amount: float, kinds: Sequence[PodKind] = ()) -> list[Why]:
-        """Return notes on who has borrowed the share that a job of `queue` needs, and on what prevents reclaim."""
+        """Return notes for a job of `queue` that needs `amount` of the resource `name`.
+
+        The notes say which queues have borrowed the share of `queue`, and what prevents reclaim.
+        """
         owing = self._owing(queue, name, amount)
         if not owing:
             return self._protected.on_nodes(queue, {}, kinds) if owing is not None and self._reclaims else []

@@ -43,8 +43,11 @@ def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str
 def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capability) -> bool:
     """Return whether raising a capability is sure to start a job that fits the free resources.
 
-    That is so if no other job waits under the capability, amounts alone decide where the job's pods fit, and those
-    amounts are neither guaranteed to other queues nor held for admitted jobs.
+    All of these must hold:
+
+    - No other job waits under the capability.
+    - Only resource amounts decide where the job's pods fit.
+    - The amounts that the job needs are neither guaranteed to other queues nor held for admitted jobs.
     """
     state, job = cache.cluster_state, demand.job
     for name in capability.members:

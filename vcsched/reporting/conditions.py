@@ -1,8 +1,8 @@
 """Writes the status of a PodGroup: phase, counts and conditions.
 
-Of the conditions `Scheduled` and `Unschedulable`, one is True and is the newest. The other turns False, so that
-`kubectl wait` and controllers that read the newest condition see the current state (spec 09 §2). Conditions of other
-writers are sent as the watch last showed them, because a write in flight may be older.
+Only one of the conditions `Scheduled` and `Unschedulable` is True, and that one is the newest. The other is set to
+False. So `kubectl wait`, and controllers that read the newest condition, see the current state (spec 09 §2). The
+conditions of other writers are copied from the last watch event, because our write in flight may have older ones.
 """
 
 from typing import TYPE_CHECKING
@@ -25,10 +25,11 @@ _OTHER = {REASON_SCHEDULED: REASON_UNSCHEDULABLE, REASON_UNSCHEDULABLE: REASON_S
 
 
 def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnosis, *, told: bool) -> bool:
-    """Write a PodGroup's status if it differs from the last one seen or sent, and return whether it was written.
+    """Write a PodGroup's status if it differs from the last one seen or sent. Return whether it was written.
 
-    `found` has the conditions that plugins set in this session. `told` says that the diagnosis `why` is due to be
-    reported; only then is `Unschedulable` set from it.
+    - `found`: the conditions that plugins set in this session.
+    - `why`: the job's diagnosis.
+    - `told`: whether the diagnosis is due to be reported. Only then is the condition `Unschedulable` set from it.
     """
     assert job.obj is not None
     ours = job.conditions_sent
@@ -87,8 +88,10 @@ def _unschedulable(ssn: Session, job: Job, found: Listed, why: Diagnosis) -> Pod
 
 
 def _with_condition(ssn: Session, job: Job, ours: Listed, new: PodGroupCondition) -> Listed:
-    """Return the conditions `ours` with `new` added, unless the PodGroup already has `new`. Setting `Scheduled` or
-    `Unschedulable` to True turns the opposite condition False."""
+    """Return the conditions `ours` with `new` added, unless the PodGroup already has `new`.
+
+    If `new` sets `Scheduled` to True, `Unschedulable` is set to False, and the other way round.
+    """
     old = _current(job, new.type)
     if old is not None and old.status == new.status and old.reason == new.reason and old.message == new.message:
         return ours

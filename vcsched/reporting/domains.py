@@ -15,9 +15,10 @@ if TYPE_CHECKING:
 
 
 def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -> tuple[str, Slots]:
-    """Return the label and slots of the allowed domain that fits the most pods.
+    """Find the topology domain that can take the most pods, among the domains that `need` allows.
 
-    If the job needs no domain (`need` is None), return "" and `slots` unchanged.
+    `slots` says how many pods fit each node. Return the domain's label, and `slots` restricted to the domain's nodes.
+    If `need` is None, return "" and `slots` unchanged.
     """
     if need is None:
         return "", slots
@@ -31,15 +32,21 @@ def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -
 
 
 def is_confined(why: Why | None) -> bool:
-    """Return whether `why` is a topology refusal of a gang tied to one domain, for example by its running pods."""
+    """Return whether `why` is a topology refusal for a gang that can use only one particular domain.
+
+    For example, the gang's running pods may tie it to that domain.
+    """
     if why is None or why.stage != codes.TOPOLOGY:
         return False
     return why.message not in (messages.NO_DOMAIN, messages.DOMAINS_REFUSE)
 
 
 def recounted(supply: Supply, demand: JobDemand, why: Why, *, lacks_nodes: bool) -> Why:
-    """Return the topology reason `why` with current pod counts. Its code asks autoscalers for nodes only if the whole
-    cluster is short of nodes (`lacks_nodes`), because autoscalers cannot choose the domain of a new node."""
+    """Return the topology reason `why`, updated with how many pods fit now.
+
+    The reason asks autoscalers for nodes only if the whole cluster is short of nodes (`lacks_nodes`). An autoscaler
+    cannot choose the domain of a new node.
+    """
     if why.domain is not None and len(demand.kinds) == 1:
         kind = demand.kinds[0]
         label, slots = in_best_domain(supply.state, why.domain, supply.slots(kind))

@@ -17,10 +17,13 @@ _CACHED: Final = 1_000
 
 
 class Finding:
-    """The result of comparing a job's needs with the nodes, which is the first of three checks that fails.
+    """The result of comparing a job's needs with the nodes.
 
-    The checks are `misfit` (a pod fits no node), `too_few_nodes`, and `shortage` (too little is free). At most one of
-    these attributes has a reason, and the others are None.
+    Three checks run in this order. The first that fails stores its reason, and the other attributes are None.
+
+    - `misfit`: some pod fits no node, even an empty one.
+    - `too_few_nodes`: the nodes could not hold all pods, even if empty.
+    - `shortage`: too few resources are free.
     """
 
     def __init__(self, supply: Supply, demand: JobDemand) -> None:
@@ -39,7 +42,10 @@ class Findings:
         self._shortages: dict[Hashable, tuple[JobDemand, Finding]] = {}
 
     def of(self, job: Job) -> tuple[JobDemand, Finding]:
-        """Return a job's demand and `Finding`. For a cached shortage, the demand may list an identical job's pods."""
+        """Return a job's `JobDemand` and `Finding`.
+
+        If the finding comes from the cache, the demand may list the pods of another, identical job.
+        """
         supply, signature = self._supply, self._signature(job)
         if signature is not None:
             if self._version != (version := (supply.version(), supply.state.changes)):
@@ -54,8 +60,10 @@ class Findings:
         return demand, finding
 
     def _signature(self, job: Job) -> Hashable | None:
-        """Return the cache key of a job: every field that `Supply.demand_of` and `shortage` read. It is None if the job
-        has placed pods or results of node filters, which no other job shares."""
+        """Return the cache key of a job: every field that `Supply.demand_of` and `shortage` read.
+
+        Return None if the job has placed pods or filter results, since no other job can be identical then.
+        """
         if job.fit_errors or not job.is_all_pending():
             return None
         minimum = (*(job.min_resources or {}).items(), *(job.min_types or {})) if job.pending_phase else ()

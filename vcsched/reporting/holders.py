@@ -20,8 +20,11 @@ if TYPE_CHECKING:
 
 
 def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) -> Why | None:
-    """Return a reason that names a hold on a node that the job needs, or None. The job needs a held node if its pods
-    fit only without holds, or if filters refuse the other nodes."""
+    """Return a reason that names a hold on a node that a job needs; None if no hold is in the way.
+
+    The job needs a held node in two cases: its pods would fit if there were no holds, or filters refuse all other
+    nodes.
+    """
     table, state, now = supply.cache.withheld.table(), supply.state, supply.cache.clock()
     for kind in demand.kinds if len(table.rows) else ():
         scope = table.scope_of(demand.job, now + (state.lengths.declared_s(kind.task) or inf))
@@ -47,9 +50,9 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
 
 
 def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
-    """Return `refusal`, reworded to name the holding job if the refusal is due only to resources held for that job.
+    """Return a job's `refusal` by admission or by a capability.
 
-    This applies to refusals by admission and by a capability.
+    If the only cause is resources that are held for another job, the refusal is reworded to name that other job.
     """
     if refusal.holder and (known := _hold_of(cache, refusal.holder)) is not None:
         return messages.QUEUE_HELD(
@@ -67,7 +70,10 @@ def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
 
 
 def with_holder(cache: SchedulerCache, job: Job, denial: Why) -> Why:
-    """Return `denial`, the reason why a job may not request nodes, reworded to name a gang whose hold causes it."""
+    """Return `denial`, the reason why a job may not request new nodes.
+
+    If another gang's hold is the cause, the reason is reworded to name that gang.
+    """
     if not denial.holder or (hold := _hold_of(cache, denial.holder)) is None:
         return denial
     return messages.NO_NODES_BESIDE(queue=denial.facts["queue"], **_facts(hold, job.namespace, cache.clock()))

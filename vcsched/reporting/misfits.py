@@ -45,7 +45,7 @@ def misfit(supply: Supply, demand: JobDemand) -> Why | None:
 
 
 def _beside_daemons(supply: Supply, kind: PodKind) -> Why | None:
-    """Return a reason if a pod fits none of its usable nodes once DaemonSet pods are subtracted, or None."""
+    """Return a reason if a pod fits none of its usable nodes next to their DaemonSet pods; otherwise None."""
     state, request = supply.state, kind.task.request
     slots = kind.nodes.slots(supply.allocatable(), request)
     node = state.node_at[int(slots.argmax())]
@@ -80,7 +80,7 @@ def too_few_nodes(supply: Supply, demand: JobDemand) -> Why | None:
 
 
 def _capacity(supply: Supply, kind: PodKind) -> float:
-    """Return how many pods of a kind would fit the nodes that they can use, if those were empty."""
+    """Return how many pods of `kind` would fit their usable nodes if these nodes were empty."""
     if kind.is_narrowed:
         return float(kind.nodes.slots(supply.allocatable(), kind.task.request).sum())
     return float(kind.reach.slots)
@@ -125,7 +125,11 @@ def _too_large(supply: Supply, task: Task, selected: BoolArray) -> Why | None:
 
 
 def _way_out(supply: Supply, job: Job, task: Task | None) -> dict[str, str]:
-    """Return the message fields `advice` (how to get more nodes) and `others`, such as " (others are cordoned)"."""
+    """Return two facts for a message about a job that has too few usable nodes.
+
+    - `advice`: how to get more nodes.
+    - `others`: why the other nodes are unusable, such as " (others are cordoned)"; or "".
+    """
     advice = "use fewer shards, or add nodes that hash to this one" if supply.cache.options.shard else "add nodes"
     taint = None if task is None else supply.usable.pools().main_taint(task.form, supply.usable.groups_of(job))
     if taint is None or taint.key == TAINT_CONTROL_PLANE:

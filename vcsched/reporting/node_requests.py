@@ -1,8 +1,8 @@
-"""Limits the pods that ask an autoscaler for nodes to what their queue could still hold.
+"""Limits how many pods ask an autoscaler for nodes, according to their queue's capability.
 
-An autoscaler adds nodes for all pods whose reason is `Unschedulable`, and knows nothing of queues. So in a queue with a
-capability, the pods of all its jobs together get that reason only up to the unused part of the capability. The others
-get the reason `QueueLimit` until more of it is unused.
+An autoscaler knows nothing of queues, and adds nodes for all pods whose reason is `Unschedulable`. So pods get that
+reason only while their requests together fit the unused capability of their queue. The other pods get the reason
+`QueueLimit` until more of the capability is unused.
 """
 
 from typing import TYPE_CHECKING, NamedTuple
@@ -25,8 +25,12 @@ if TYPE_CHECKING:
 
 
 class Cap:
-    """Tracks the requests for new nodes under one queue capability. `granted` has, by job key, the resources that
-    `Unschedulable` pods request, and `asked` is their sum. `denied` has the jobs with pods over the capability."""
+    """Tracks the requests for new nodes under one queue capability.
+
+    - `granted`: by job key, the resources that the job's `Unschedulable` pods request.
+    - `asked`: the sum of `granted`.
+    - `denied`: the keys of the jobs that have pods beyond the capability.
+    """
 
     def __init__(self, capability: Capability) -> None:
         self.limit, self.most = capability, capability.most
@@ -41,7 +45,10 @@ class Cap:
         return left
 
     def promised(self, ssn: Session, task: Task) -> FloatArray:
-        """Return, by resource, the capability that `task` must leave to reserved gangs and to gangs that lost pods."""
+        """Return, by resource, how much of the capability is kept for other gangs, so that `task` cannot use it.
+
+        These are the gangs with a reservation, and the gangs that have just lost pods.
+        """
         amounts = np.zeros(len(self.most))
         for column, amount in ssn.reservations.reserved_in(self.limit, task)[0].items():
             amounts[column] += amount
@@ -51,8 +58,10 @@ class Cap:
 
 
 def lost_in(ssn: Session, capability: Capability) -> dict[int, float]:
-    """Return, by resource column, the total requests of the pods that gangs under `capability` have just lost. Only
-    gangs that have yet to ask an autoscaler for replacement nodes count."""
+    """Return, by resource column, the total requests of the pods that gangs have just lost.
+
+    A gang counts only if it is under `capability`, and has yet to ask an autoscaler for replacement nodes.
+    """
     lost: list[Request] = []
     for job in ssn.cluster_state.replacing:
         if job.partially_bound and capability.covers(job) and (job.scale_up is None or job.scale_up.has_started):
@@ -79,8 +88,11 @@ class NodeRequests:
         self._of_job: dict[str, list[Cap]] = {}  # by job key: where it is granted or denied
 
     def begin(self, ssn: Session) -> None:
-        """Release the node requests of changed or deleted jobs. Call this before `ask`. Pods whose scale-up is in
-        progress ask again at once, or else nodes would be bought both for them and for the next jobs in line."""
+        """Release the node requests of changed or deleted jobs. Call this before `ask`.
+
+        If a changed job's scale-up is in progress, its requests are renewed at once. Otherwise the next jobs in line
+        would get that capability too, and nodes would be bought twice.
+        """
         state = ssn.cluster_state
         if (capabilities := ssn.limits.by_queue()) is not self._capabilities:
             self._start_again(ssn, capabilities)
@@ -95,8 +107,11 @@ class NodeRequests:
                     self.ask(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
 
     def ask(self, ssn: Session, job: Job, only: list[Task] | None = None) -> Denied | None:
-        """Let a job's pending pods (or just `only`) ask for nodes as far as capabilities allow; return the denied pods,
-        or None. The pods that a gang lacks for its minimum ask together or not at all."""
+        """Let a job's pending pods ask for new nodes, as far as the queue capabilities allow.
+
+        Return the pods that are denied, or None if no pod is. `only` restricts the call to some pods. The pods that a
+        gang needs to reach its minimum are all allowed or all denied.
+        """
         if not (caps := self._over(ssn, job)):
             return None
         self.withdraw(job.key)
@@ -139,9 +154,10 @@ class NodeRequests:
         return min([float((cap.left() + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
 
     def unasked(self, ssn: Session, queue: Job | str) -> list[float]:
-        """Return, by resource column, how much capability of a job or queue is neither used nor granted for new nodes.
+        """Return, by resource column, how much capability is neither used nor granted to requests for new nodes.
 
-        Return zeros if no capability applies, or if the capabilities have changed since `begin`.
+        `queue` is a queue name or a job. Return zeros if no capability applies, or if the capabilities have changed
+        since `begin`.
         """
         caps = self._over(ssn, queue) if ssn.limits.by_queue() is self._capabilities else []
         left: list[float] = np.min([cap.left() for cap in caps], axis=0).tolist() if caps else []
@@ -155,7 +171,10 @@ class NodeRequests:
                 cap.asked = cap.asked - amounts
 
     def caps_that_changed(self, ssn: Session) -> list[Cap]:
-        """Return each `Cap` that has granted or denied requests and covers a queue that changed in this session."""
+        """Return the `Cap` objects that cover a queue which changed in this session.
+
+        A `Cap` that has neither granted nor denied any request is left out.
+        """
         names = ssn.cluster_state.touched_queues if self._of_job else ()
         caps = [cap for cap in self._caps.values() if cap.granted or cap.denied] if names else []
         caps.sort(key=lambda cap: len(cap.limit.members))  # a queue's own comes before its parent's
@@ -173,7 +192,7 @@ class NodeRequests:
 
 
 def _short_of(task: Task, asked: list[float], left: list[float]) -> int:
-    """Return the column of a resource of which `left` does not cover `asked` plus the task, or -1."""
+    """Return the column of a resource for which `asked` plus the task's request exceeds `left`; -1 if there is none."""
     for column, amount in task.request.items:
         if amount > 0 and asked[column] + amount > left[column]:
             return column

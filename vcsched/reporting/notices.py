@@ -1,8 +1,9 @@
 """Decides when a pending job's reason is reported, so that neither the API server nor the reader is flooded.
 
-A job's first obstacle is reported at once, and a different one after it has lasted some seconds. The numbers in a
-reason change all the time, so new numbers alone are reported rarely, and on the PodGroup only. `Diagnosis.key` decides
-what counts as the same obstacle. A change in whether pods ask for nodes is never delayed: autoscalers act in seconds.
+- A job's first obstacle is reported at once.
+- A different obstacle is reported after it has lasted some seconds. `Diagnosis.key` decides what is different.
+- If only the numbers in a reason change, as they do all the time, that is reported rarely, and only on the PodGroup.
+- A change in whether pods ask for nodes is reported at once, because autoscalers act in seconds.
 """
 
 from heapq import heappop, heappush
@@ -33,7 +34,7 @@ _CERTAIN = (messages.PODS_OVER_QUOTA, recovery.RELEASED)
 
 
 class Reminders:
-    """Timers that have an unchanged pending job examined again when its next report may be due."""
+    """Timers that make a session look at an unchanged pending job again, when the job's next report may be due."""
 
     def __init__(self) -> None:
         self._due: list[tuple[float, int, str, LastReport]] = []
@@ -43,8 +44,10 @@ class Reminders:
         heappush(self._due, (when, next(self._numbers), job.key, last))
 
     def collect(self, ssn: Session) -> None:
-        """Mark each job whose reminder is due as changed, unless a newer report has replaced the reminder. The job is
-        also retried, so that the reported numbers are current."""
+        """Mark the jobs whose reminders are due as changed. A reminder is ignored if its job has had a newer report.
+
+        These jobs are also retried, so that the reported numbers are current.
+        """
         while self._due and self._due[0][0] <= ssn.steady:
             _, _, key, last = heappop(self._due)
             job = ssn.cluster_state.jobs.get(key)
@@ -54,8 +57,11 @@ class Reminders:
 
 
 def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False) -> bool:
-    """Return whether to report a job's diagnosis now, and if so record it as reported. `is_setback` means that the job
-    waits again while its PodGroup still shows `Scheduled`, so even a known obstacle is reported again."""
+    """Return whether to report a job's diagnosis `found` now. If so, record the diagnosis as reported.
+
+    `is_setback` means that the job waits again while its PodGroup still shows `Scheduled`. In that case even a known
+    obstacle is reported again.
+    """
     last, now = job.verdict, ssn.steady
     asks = job.scale_up is not None and found.nodes_help
     if last is None:
@@ -86,10 +92,10 @@ def has_lasted(ssn: Session, job: Job, last: LastReport, found: Diagnosis, *, is
 
 
 def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:
-    """Return whether to postpone changing the reason in a pod's condition, which autoscalers read.
+    """Return whether a pod's condition must keep its old reason for now, and not change to `reason`.
 
-    A pod keeps the reason `Schedulable` until it has not fitted for `HOLDS_S` seconds, and a pod with another reason
-    never changes to `Schedulable`.
+    Autoscalers read the reason, so it must not flap. A pod keeps `Schedulable` until the pod has fitted no node for
+    `HOLDS_S` seconds. A pod with any other reason never changes to `Schedulable`.
     """
     marked: WrittenCondition | None = task.marked
     last = task.job.verdict if task.job is not None else None

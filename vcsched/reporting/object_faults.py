@@ -42,10 +42,7 @@ def report_faults(cache: SchedulerCache, log: Faults) -> None:
 
 
 def retry_faults(cache: SchedulerCache) -> None:
-    """Read the stopped objects whose retry time has come again, so that the next session tries them.
-
-    Call this before a session.
-    """
+    """Reread each stopped object whose retry is due, so that the next session tries it. Call this before a session."""
     faults, now = cache.cluster_state.object_faults, cache.steady()
     for subject in [subject for subject, at in faults.retry_at.items() if at <= now]:
         del faults.retry_at[subject]

@@ -11,8 +11,11 @@ if TYPE_CHECKING:
 
 
 def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
-    """Return the phase of a job. `stuck` means that the gang plugin found the job unschedulable in this session. A
-    completed job stays completed until it gets a new pod. A job that has run stays admitted while it has a pod left."""
+    """Return the phase of a job. `stuck` means that the gang plugin found the job unschedulable in this session.
+
+    A completed job stays completed until it gets a new pod. A job that has run stays admitted as long as it has at
+    least one pod.
+    """
     if job.counts[RUNNING] > 0 and stuck:
         return "Unknown"
     scheduled = job.already_scheduled
@@ -41,6 +44,8 @@ def _has_lost_all(job: Job) -> bool:
 
 
 def _was_stopped(job: Job) -> bool:
-    """Return whether all pods of a job have ended because they were deleted, as in an eviction, so that replacements
-    are expected."""
+    """Return whether all pods of a job ended because they were deleted, as in an eviction.
+
+    Replacements are expected for such pods.
+    """
     return bool(job.tasks) and all(podflags.was_stopped(task.pod) for task in job.tasks.values())

@@ -27,8 +27,11 @@ def reserved(reservation: Reserved, now: float, *, is_guessed: bool) -> Why:
 
 
 def nominated(cache: SchedulerCache, job: Job) -> Why | None:
-    """Return a reason if all pods that a gang lacks are pipelined and wait for other pods to terminate, or None.
-    Between sessions, a pod counts as pipelined if its nominated node has terminating pods."""
+    """Return a reason if a gang only waits for other pods to terminate; otherwise None.
+
+    That is so if every pod that the gang lacks is pipelined. Between sessions, a pod counts as pipelined if its
+    nominated node has terminating pods.
+    """
     nodes: list[Node] = []
     for task in job.tasks.values():
         node = task.node if task.status == PIPELINED else None

@@ -23,8 +23,14 @@ MOST_EXAMINED: Final = 2_000
 
 
 class ProtectedBorrowers:
-    """Finds the protected pods that prevent reclaim; valid for one session's results. Caches reclaimable amounts by
-    queue, resource and amount, notes on blocked nodes by kind of pod, and protected pods by node and by job."""
+    """Finds the protected pods that prevent reclaim. An instance is valid for the results of one session.
+
+    It caches:
+
+    - the reclaimable amounts, by queue, resource and amount;
+    - the notes on blocked nodes, by kind of pod;
+    - the protected pods, by node and by job.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self._by_group, self._has_budget, self._cools_down = heeds_groups(ssn), ssn.has_budget, ssn.cools_down
@@ -54,7 +60,10 @@ class ProtectedBorrowers:
         return notes
 
     def on_nodes(self, home: Queue, owing: dict[Queue, float], kinds: Sequence[PodKind]) -> list[Why]:
-        """Return a note if only other queues' protected pods keep reclaim from freeing nodes for one of `kinds`."""
+        """Return a note if protected pods of other queues are all that keeps reclaim from freeing nodes for a job.
+
+        `home` is the job's queue, and `kinds` are its pods. `owing` has the borrowed amount of each borrowing queue.
+        """
         for kind in kinds:
             key = home, tuple(owing), kind.nodes, kind.task.request, kind.count
             if key not in self._blocking:
@@ -84,7 +93,11 @@ class ProtectedBorrowers:
         return notes if without >= kind.count else []
 
     def _in_the_way(self, home: Queue, owing: dict[Queue, float], row: int) -> list[tuple[Task, Queue, str]]:
-        """List (pod, queue, protection) for a node's evictable pods of borrowers and protected pods of other queues."""
+        """Return the pods of other queues that stand in the way of the queue `home` on the node in `row`.
+
+        For a borrowing queue (one in `owing`), all evictable pods are listed. For any other queue, only the protected
+        pods are. Each entry is (pod, its queue, name of its protection or "").
+        """
         if row not in self._on_node:
             self._on_node[row] = self._by_queue(row)
         return [
@@ -95,7 +108,10 @@ class ProtectedBorrowers:
         ]
 
     def _by_queue(self, row: int) -> dict[Queue, tuple[list[Task], list[Task]]]:
-        """Return the evictable pods of each reclaimable queue on a node, and the protected ones among them."""
+        """Return, for each reclaimable queue, two lists of its pods on the node in `row`.
+
+        The first list has the pods whose status allows an eviction. The second has the protected pods from the first.
+        """
         node = self._state.node_at[row]
         found: dict[Queue, list[Task]] = {}
         for task in [] if node is None else node.tasks.values():
@@ -105,7 +121,10 @@ class ProtectedBorrowers:
         return {queue: (tasks, [task for task in tasks if self._protection(task)]) for queue, tasks in found.items()}
 
     def _covering(self, task: Task) -> str:
-        """Return the protection that covers a pod: its own, or that of another pod in its gang's minimum."""
+        """Return the name of the protection that keeps a pod from being evicted, or "".
+
+        The protection may be the pod's own. It may also come from another pod, if both are in their gang's minimum.
+        """
         job = task.job
         assert job is not None
         if job not in self._covered:
@@ -119,9 +138,10 @@ class ProtectedBorrowers:
         return max(0, int(min(slots, default=0.0)))
 
     def _unprotected(self, queue: Queue, name: str, most: float) -> tuple[float, str]:
-        """Return how much of a resource a queue's unprotected pods use, up to `most`, and the name of a protection.
+        """Return how much of the resource `name` a queue's unprotected pods use, and which protection covers other
+        pods.
 
-        The name is "" if `most` is reached.
+        Counting stops when the amount reaches `most`. The result is then (`most`, "").
         """
         found, protection, examined = 0.0, "", 0
         for job in queue.jobs.values():

@@ -128,8 +128,9 @@ class QueueStatuses:
 
 
 def charged_devices(cluster_state: ClusterState, queue: Queue) -> dict[str, int]:
-    """Return, by resource, how much shared card capacity a queue and its descendants use beyond what they are
-    charged.
+    """Return, by resource, how much shared card capacity a queue's pods were granted beyond what they are charged.
+
+    The pods of the queue's descendants count too.
     """
     found: dict[str, int] = {}
     for other, sums in cluster_state.part(SharedDevices).beyond_requests().items():

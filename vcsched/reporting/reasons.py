@@ -52,8 +52,10 @@ _OF_FILTERS: Final = (messages.REFUSED, messages.REFUSED_OR_FULL)
 
 class Diagnoser:
     """Explains why jobs wait, at the end of a session or between sessions. An instance serves one configuration.
-    `borrowers` has the queues that were borrowing in the last session. `outage` is why no job starts at all; the
-    daemon sets it between sessions."""
+
+    - `borrowers`: the queues that were borrowing in the last session.
+    - `outage`: why no job can start at all, or None. The daemon sets it between sessions.
+    """
 
     def __init__(self, cache: SchedulerCache, configuration: Configuration, usable: Usable) -> None:
         self._cache, self._state, self._compat = cache, cache.cluster_state, configuration.compatibility
@@ -172,7 +174,7 @@ class Diagnoser:
     def _temporary_causes(
         self, demand: JobDemand, limits: list[Why], short: Why | None, fit: FitRecord | None
     ) -> list[Why]:
-        """Return why a job waits, for a job that would fit its usable nodes if they were empty."""
+        """Return why a job waits. Call this only for a job that would fit its usable nodes if they were empty."""
         job, refusal = demand.job, demand.job.refusal
         domain = None if refusal is None else refusal.domain
         held = None if short or is_confined(refusal) else held_on_nodes(self.supply, demand, domain)
@@ -189,8 +191,11 @@ class Diagnoser:
         return self._held_or_refused(job, held)
 
     def _held_or_refused(self, job: Job, held: Why | None) -> list[Why]:
-        """Return why a job waits although enough resources are idle and no limit is exceeded. The causes are `held`, a
-        hold on its nodes, and the refusal from its last attempt, unless the hold explains that refusal."""
+        """Return why a job waits although enough resources are idle and no limit is exceeded.
+
+        There are two possible causes: `held`, which is a hold on the job's nodes, and the refusal from the job's last
+        attempt. The refusal is left out if the hold explains it.
+        """
         refusal = None if job.refusal is None else held_in_sums(self._cache, job, job.refusal)
         if held is None or refusal is None:
             return [why for why in (held, refusal) if why is not None]
@@ -200,7 +205,7 @@ class Diagnoser:
         return [held, refusal] if is_separate else [held]
 
     def _with_advice(self, demand: JobDemand, limits: list[Why]) -> list[Why]:
-        """Return `limits`, reworded as advice to raise a capability if that alone is sure to start the job."""
+        """Return the reasons `limits`. If raising a capability is sure to start the job, return that advice instead."""
         if len(limits) > 1 or limits[0].message is not messages.OVER_CAPABILITY:
             return limits
         widest = self._state.limits.over(demand.job)[-1]

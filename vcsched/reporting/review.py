@@ -1,8 +1,9 @@
-"""Finds the blocked jobs whose reason for waiting has changed although the jobs have not.
+"""Finds the blocked jobs whose reason for waiting has changed, although the jobs themselves have not.
 
-Retry conditions say when a job may start, not when it begins to wait for something else. So after any change, the
-waiting jobs are diagnosed again, one of each group of similar jobs in turn. If one has a new code, its whole group
-becomes urgent, as all jobs do when a node changes. Rate limits bound both the CPU time and the writes that follow.
+Retry conditions say when a job may start, but not when it begins to wait for something else. So after any change, the
+waiting jobs are diagnosed again. They are grouped by similarity, and one job of each group is sampled at a time. If
+that job has a new reason code, its whole group becomes *urgent*, and is diagnosed first. When a node changes, all jobs
+become urgent. Rate limits bound both the CPU time and the resulting writes.
 """
 
 from collections import OrderedDict
@@ -72,7 +73,10 @@ class Review:
             self._version += 1  # holds also begin and end with time alone
 
     def _note_diagnosed(self, ssn: Session, key: str) -> None:
-        """Mark a job as just diagnosed: move it to the end of its group of similar jobs, or drop it if not waiting."""
+        """Note that a job has just been diagnosed.
+
+        The job moves to the end of its group of similar jobs. If the job no longer waits, it leaves the group.
+        """
         self._jobs.discard(key)
         self._urgent.pop(key, None)
         self._after_node.pop(key, None)
@@ -95,7 +99,10 @@ class Review:
                 self._after_node.pop(key, None)
 
     def _take_turns(self, ssn: Session, count: int) -> None:
-        """Diagnose up to `count` jobs, taking the least recently diagnosed job of each queued group in turn."""
+        """Diagnose up to `count` jobs, cycling through the queued groups.
+
+        From each group, take the job whose last diagnosis is the oldest.
+        """
         while count and self._turns:
             signature = self._turns.popitem(last=False)[0]
             group = self._jobs.groups.get(signature)
@@ -106,7 +113,10 @@ class Review:
                 self._sample(ssn, group, key)
 
     def _sample(self, ssn: Session, group: Group, key: str) -> None:
-        """Diagnose one job, and make the outdated jobs of its group urgent if they probably have a new reason too."""
+        """Diagnose the job `key` as a sample of its group.
+
+        If the result suggests that the group's other jobs have a new reason too, mark the outdated ones as urgent.
+        """
         change = self._changed_codes(ssn, key)
         if change is None:
             group.differs_since = inf

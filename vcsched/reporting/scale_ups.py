@@ -49,8 +49,11 @@ def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: Scal
 
 
 def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None:
-    """Remove the cause "no existing node suits the job" from `found`, if only a limit or quota keeps the job from
-    requesting new nodes. A mismatch that may be the user's mistake remains as a note."""
+    """Remove the cause "no existing node suits the job" from the diagnosis `found`, if an autoscaler could fix it.
+
+    This is done only while a limit or quota keeps the job from requesting new nodes. If the mismatch may be the user's
+    mistake, it stays in the diagnosis as a note.
+    """
     unfit = next((cause for cause in found.causes if cause.stage == codes.UNFIT), None)
     is_limited = any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes)
     if unfit is not None and is_limited and cache.part(Autoscaler).may_buy_for(job):

@@ -46,7 +46,10 @@ def report_placements(cache: SchedulerCache, ssn: Session) -> list[Task]:
 
 
 def _holds(cache: SchedulerCache, by_job: dict[Job, list[_Place]], replacing: set[Job]) -> list[Hold]:
-    """Return one hold for each job. A pipelined pod holds only what terminating pods will not free for it."""
+    """Return one hold for each job in `by_job`.
+
+    For a pipelined pod, the hold leaves out the resources that terminating pods will free.
+    """
     holds, releasing = [], cache.cluster_state.nodes.releasing.copy()
     for job, places in by_job.items():
         amounts = np.zeros((len(places), len(releasing)))
@@ -63,7 +66,7 @@ def _holds(cache: SchedulerCache, by_job: dict[Job, list[_Place]], replacing: se
 
 
 def _awaited(cache: SchedulerCache, job: Job, places: list[_Place], *, is_replacing: bool) -> tuple[str, float]:
-    """Return what a job with held nodes waits for, and until which unix time."""
+    """Return what a job waits for while nodes are held for it, and the unix time at which the wait should end."""
     now, steady = cache.clock(), cache.steady()
     if is_replacing:
         return "replacement pods", now + cache.cluster_state.replacing.get(job, inf) - steady

@@ -37,8 +37,11 @@ def _in_sum(supply: Supply, demand: JobDemand, name: str) -> Why:
 
 
 def _scattered(supply: Supply, demand: JobDemand, kind: PodKind, short: str) -> Why | None:
-    """Return a reason if a resource is too fragmented across nodes for the pods of `kind`, or None. Devices are checked
-    first, then memory and CPU. The check stops at `short`, the resource of which too little is free in total."""
+    """Return a reason if enough of a resource is free in total, but too little per node for the pods of `kind`.
+
+    Return None otherwise. Devices are checked first, then memory and CPU. `short` names a resource that is too scarce
+    even in total. The check stops when it reaches that resource.
+    """
     asked, unused, mask = kind.task.request.by_name, supply.unused(), kind.nodes.mask
     each = "each pod" if kind.count > 1 else "a pod" if len(demand.kinds) > 1 else demand.needs.who
     together, names = np.where(mask, np.inf, 0.0), costliest_first(asked)

@@ -15,8 +15,11 @@ if TYPE_CHECKING:
 
 
 class Group:
-    """A group of similar waiting jobs. `versions` maps each job key to the cluster version at its last diagnosis,
-    oldest first. `differs_since` is the time since which every sampled job has had a new reason, or infinity."""
+    """A group of similar waiting jobs.
+
+    - `versions`: by job key, the cluster version at the job's last diagnosis. The oldest diagnosis is first.
+    - `differs_since`: the time since which every sampled job has had a new reason; infinity if the last one had not.
+    """
 
     def __init__(self) -> None:
         self.versions: OrderedDict[str, int] = OrderedDict()
@@ -45,8 +48,16 @@ class SimilarJobs:
 
 
 def signature_of(job: Job, code: str, *, has_capability: bool) -> Hashable:
-    """Return the key that groups similar jobs: the reported code, the refusal's code, the queue if a capability
-    applies, the node selection rules, and the pod size and minimum, each within a factor of two."""
+    """Return the key by which similar jobs are grouped.
+
+    The key consists of:
+
+    - `code`, the reason code that was last reported;
+    - the code of the job's last refusal;
+    - the queue, if a capability applies;
+    - the pods' rules for selecting nodes;
+    - the pod size and the job's minimum, each rounded to a power of two.
+    """
     task = next(iter(job.pending.values()), None)
     size = _magnitude(job.min_resources or {}) if task is None else task.form.compiled(_of_form)
     refusal = "" if job.refusal is None else job.refusal.stage

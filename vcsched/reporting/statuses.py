@@ -56,7 +56,10 @@ def write_statuses(ssn: Session) -> None:
 
 
 def _rebalance(ssn: Session, cap: Cap) -> None:
-    """Decide again which pods may ask for nodes after the usage under a capability changed, even in unchanged jobs."""
+    """Decide again which pods may ask for new nodes, after the usage under a capability has changed.
+
+    This also affects jobs that have not changed themselves.
+    """
     for key in list(cap.granted)[::-1] if (cap.left() < 0).any() else []:
         _mark_again(ssn, key)
         if not (cap.left() < 0).any():
@@ -130,8 +133,11 @@ def _write_job(ssn: Session, job: Job) -> None:
 
 
 def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
-    """Set and return the phase of a job. When a job that `allocate` has blocked changes to Inqueue, its minimum stops
-    counting against the admission of other jobs, subject to `Session.pass_over`."""
+    """Set and return the phase of a job.
+
+    If `allocate` has blocked the job and its phase changes, the job is handed to `Session.pass_over`. An Inqueue job's
+    minimum may then stop counting against the admission of other jobs.
+    """
     phase = phase_of(job, _is_stuck(found), ssn.compat)
     if phase in WAITING and _is_left_over(ssn, job):
         phase = "Completed"
@@ -145,7 +151,10 @@ def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
 
 
 def _is_left_over(ssn: Session, job: Job) -> bool:
-    """Return whether a PodGroup has no unfinished pods and its owner has ended, so missing pods will never come."""
+    """Return whether a PodGroup is left over: its owner has ended, and none of its pods is unfinished.
+
+    Its missing pods will never come.
+    """
     if job.obj is None or job.derived is not None or len(job.tasks) > readiness.completed(job.counts):
         return False
     return has_ended_owner(ssn.cluster_state, job.obj.metadata)
@@ -168,11 +177,12 @@ def _is_stuck(conditions: Listed) -> bool:
 
 
 def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
-    """Write a job's reason in the condition of each pending pod. Gated pods keep the API server's own condition. Until
-    a new obstacle has lasted long enough to be reported, it is written only on pods that have no reason yet.
+    """Write a job's reason in the condition of each pending pod. Gated pods keep the API server's own condition.
 
-    Autoscalers add nodes for all `Unschedulable` pods. So every pod of a gang that lacks nodes gets that reason, even a
-    pod that would fit, but no more pods get it than their queue's capability allows.
+    A new obstacle is reported only after it has lasted a while. Until then, only pods that have no reason yet get it.
+
+    Autoscalers add nodes for all `Unschedulable` pods. So if a gang lacks nodes, all its pods get that reason, even a
+    pod that would fit. The queue's capability limits how many pods get the reason.
     """
     writer, whole = ssn.part(StatusWriter), ssn.compat.whole_texts
     told, nodes_help = PodReport(why.brief, why.key, why.sentence), why.nodes_help

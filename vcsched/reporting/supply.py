@@ -35,7 +35,12 @@ class Slots(NamedTuple):
 
 
 class UsableNodes:
-    """A set of nodes (`mask`) with their allocatable `sums` by resource. `sources` is what the mask was built from."""
+    """A set of nodes that some pods can use.
+
+    - `mask`: the nodes, by row.
+    - `sums`: their total allocatable amounts, by resource.
+    - `sources`: the objects from which `mask` was built.
+    """
 
     def __init__(self, mask: BoolArray, allocatable: FloatArray, sources: object) -> None:
         self.mask = mask
@@ -59,9 +64,11 @@ class UsableNodes:
 
 
 class PodKind:
-    """The pods that a job needs which have the same requests and usable nodes as `task`.
+    """A group of pods that a job needs, all with the same requests and the same usable nodes.
 
-    `count` is their number, and `fit` has their last filter results.
+    - `task`: one of the pods.
+    - `count`: the number of pods.
+    - `fit`: the last filter results for these pods.
     """
 
     def __init__(self, task: Task, reach: FormReach, nodes: UsableNodes, fit: FitRecord | None) -> None:
@@ -73,13 +80,21 @@ class PodKind:
 
     @property
     def is_narrowed(self) -> bool:
-        """Whether a filter other than taints, affinity and node groups excludes nodes, such as a volume's zone."""
+        """Whether these pods are kept off some nodes by another filter than taints, affinity and node groups.
+
+        An example is the zone of a volume.
+        """
         return self.nodes.mask is not self.reach.allowed
 
 
 class JobDemand:
-    """The resources that a job `needs`, its needed pods by kind, and the `nodes` that any of those pods can use.
-    Before a vcjob has pods, `gpu_nodes` are those that its templates with GPUs select."""
+    """What a job needs, and which nodes it can use.
+
+    - `needs`: the resources that the job needs.
+    - `kinds`: the needed pods, grouped by requests and usable nodes.
+    - `nodes`: the nodes that at least one of these pods can use.
+    - `gpu_nodes`: for a vcjob that has no pods yet, the nodes that its GPU pod templates select.
+    """
 
     def __init__(
         self, job: Job, needs: Needs, kinds: list[PodKind], nodes: UsableNodes, gpu_nodes: UsableNodes | None = None
@@ -96,8 +111,11 @@ class JobDemand:
 
 
 class Supply:
-    """Computes the usable nodes and free resources of jobs. Node sets are cached by their source masks until a node
-    changes. Free amounts and slots are cached by node set until a hold or any node's resources change."""
+    """Computes the usable nodes and free resources of jobs.
+
+    A set of nodes is cached under the masks that it was built from, until a node changes. Free amounts, and how many
+    pods fit, are cached for each set of nodes, until a hold or any node's resources change.
+    """
 
     def __init__(self, cache: SchedulerCache, usable: Usable) -> None:
         self.cache, self.state, self.usable = cache, cache.cluster_state, usable
@@ -129,7 +147,10 @@ class Supply:
         return JobDemand(job, needs_of(job), list(kinds.values()), usable, gpu_nodes)
 
     def gpu_rule(self, job: Job) -> NodeRule | None:
-        """Return the node rule that the PodGroup of a job without pods states for its GPUs, if that narrows types."""
+        """Return the node rule for the future GPU pods of a job that has no pods yet.
+
+        The rule comes from the PodGroup's annotation `GPU_NODES`. Return None if no rule restricts the job's GPU types.
+        """
         if job.tasks or not job.min_types or job.obj is None:
             return None
         constraints = constraints_in(job.obj.metadata.annotations.get(GPU_NODES, ""))
@@ -168,8 +189,10 @@ class Supply:
         return min(free, max(0.0, self.cache.usage.free(name))) if name in self.state.overcounted else free
 
     def down(self, demand: JobDemand, name: str) -> int:
-        """Return how many out-of-service nodes with resource `name` the job could otherwise use. Return 0 if that is
-        unknown, as for pods whose volumes exclude nodes."""
+        """Return how many more nodes with the resource `name` a job could use, if they were not out of service.
+
+        Return 0 if that is unknown, for example when the pods' volumes exclude some nodes.
+        """
         kind = next((kind for kind in demand.kinds if kind.task.request.get(name)), None)
         nodes = demand.nodes_for(name) if kind is None else kind.nodes
         if name not in nodes.down and (kind is None or not kind.is_narrowed):
@@ -199,7 +222,10 @@ class Supply:
         return pools
 
     def _nodes(self, allowed: BoolArray, fit: FitRecord | None) -> UsableNodes:
-        """Return the `allowed` nodes, minus the nodes that a filter refused in `fit` and that are unchanged since."""
+        """Return the `allowed` nodes without the nodes that a filter refused in `fit`.
+
+        A refusal is ignored if the node has changed since.
+        """
         excluded = fit.excluded if fit is not None else None
         key = id(allowed), 0 if excluded is None else id(excluded.mask)
         if key not in self._sets:

@@ -1,4 +1,4 @@
-"""Builds notes with the numbers of the limits that keep a job off some of the GPU types that it accepts."""
+"""Builds notes about the queue limits that keep a job from using some GPU types. The notes give the numbers."""
 
 from typing import TYPE_CHECKING
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 def type_limits(state: ClusterState, demand: JobDemand, fit: FitRecord) -> list[Why]:
-    """Return a note for each GPU type whose nodes the limits of the job's queue refused in `fit`."""
+    """Return a note for each GPU type that a queue limit keeps a job from using. `fit` has the job's filter results."""
     names = state.space.names
     texts, typed = (OVER_TYPE_LIMIT, OVER_NARROW_LIMIT), state.gpu_types.columns.typed
     refused = [c for c in typed if any(text.format(name=names[c]) in fit.decisive for text in texts)]
@@ -26,7 +26,10 @@ def type_limits(state: ClusterState, demand: JobDemand, fit: FitRecord) -> list[
 
 
 def _capability(state: ClusterState, demand: JobDemand, column: int) -> Why | None:
-    """Name the nearest capability for a GPU type that would not hold all GPUs that a job needs."""
+    """Return a note if a job's GPUs would exceed a capability for the GPU type in `column`; otherwise None.
+
+    The note names the nearest such capability.
+    """
     name = state.space.names[column]
     amount = demand.needs.amounts.get(split_name(name)[0], 0.0)
     for capability in [each for each, c in state.limits.exceeded(demand.job, {column: amount}) if c == column]:

@@ -1,17 +1,17 @@
-"""A time limit for what a pod leaves behind on its node: volumes that are still attached, and CPUs that are still
-reported as pinned.
+"""A time limit for stale allocations: resources that a node still reports for a pod that has left.
 
-A preemptor waits for these stale allocations, so that no further pod is evicted for them. A driver or agent that hangs
-must not keep it waiting for ever. Only nodes on which a pod has counted on their release are tracked.
+Examples are volumes that are still attached, and CPUs that are still pinned. A preemptor waits until they are released,
+so that no further pod is evicted. The time limit keeps a stuck driver or agent from blocking the preemptor for ever. A
+node is tracked only once some pod waits for such a release there.
 """
 
 from collections.abc import Callable, Collection, Hashable
 
 
 class StaleAllocations:
-    """Tracks how long a node has reported resources of pods that have left it, and when these become overdue.
+    """Tracks how long a node has kept resources allocated to pods that have left it, and when these become overdue.
 
-    The callback `find(node name)` returns the stale allocations that a node has now.
+    The callback `find(node name)` returns a node's current stale allocations.
     """
 
     def __init__(self, limit_s: float, find: Callable[[str], Collection[Hashable]]) -> None:

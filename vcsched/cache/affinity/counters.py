@@ -1,10 +1,13 @@
-"""Pod counters: how many pods that affinity and topology spread ask about run on each node.
+"""Pod counters: for each node, how many of its pods an affinity term or a spread constraint selects.
 
-`sums.accounting` reports every task that enters or leaves the Kubernetes view of a node; filters and scores read
-sums over topology domains. Nothing is counted until a placed pod has an affinity term or a pending pod needs a count.
-Then all placed pods are indexed once, and each counter is filled from the index when it is first needed. Counters
-follow allocations, evictions and their undoing at once; Volcano's are partly frozen at the start of its cycle
-(spec 06 §2.12 rule 4, §11 no. 1, 2).
+`sums.accounting` reports every task that becomes visible to filters on a node, or stops being visible. Filters and
+scores read the counts as sums over topology domains.
+
+Nothing is counted until a placed pod has an affinity term or a pending pod needs a count. At that point all placed pods
+are indexed once. Each counter is filled from the index when the counter is first needed.
+
+Counters follow allocations, evictions and their undoing at once. Volcano's counters are partly frozen at the start of
+its cycle (spec 06 §2.12 rule 4, §11 no. 1, 2).
 """
 
 import math
@@ -138,9 +141,10 @@ class PodCounters:
     # ------------------------------------------------------------------ read by the framework and plugins
 
     def match(self, task: Task) -> frozenset[int]:
-        """Return the ids of a pod's own affinity needs and of other pods' terms that select the pod.
+        """Return a pod's match: a set of ids that sums up how the pod relates to other pods.
 
-        Pods with equal sets get equal results from affinity and spread rules.
+        The set has the id of the pod's own `Needs`, and the id of each `Term` that selects the pod. Pods with equal
+        matches get equal results from affinity and spread rules.
         """
         if self._scopes_are_old:
             self._find_scopes()
@@ -167,7 +171,10 @@ class PodCounters:
         return found
 
     def repelling(self, match: frozenset[int], row: int) -> list[Task]:
-        """Return the pods on other nodes that keep a pod with this match off a node, by required anti-affinity."""
+        """Return the pods that keep a new pod off the node in `row` by required anti-affinity.
+
+        `match` is the new pod's result of the method `match`. Only pods on other nodes are returned.
+        """
         relations = self.relations(match)
         found: dict[Task, None] = {}
         counters: list[tuple[Term | PodCount, str]] = [(term, term.topology_key) for term in relations.keep_off]
@@ -251,7 +258,7 @@ class PodCounters:
     # ------------------------------------------------------------------ registry
 
     def _owned_terms(self, form: Form) -> tuple[PodTerm, ...]:
-        """Return the terms by which a placed pod of this form affects other pods.
+        """Return the affinity terms by which a placed pod of this form attracts or repels other pods.
 
         Required affinity is left out, because Volcano gives it weight 0 (spec 06 §3.6).
         """

@@ -1,8 +1,13 @@
-"""What pods need to know about other pods, numbered, so that pods with equal needs share the answers.
+"""Computes each pod's `Needs`: the counts of other pods that its affinity terms and spread constraints read.
 
-A pod's needs follow from its form, the default spread rule, the `matchLabelKeys` values of its labels, and which of
-its own terms the pod matches itself. The first three are compiled once, so each pod costs a few look-ups. Spec 06
-§2.12, §2.16, §3.7.
+Equal needs get the same id, so that their pods share results. A pod's needs follow from four inputs:
+
+- the pod's form;
+- the default spread rule;
+- the values of the pod's labels that `matchLabelKeys` names;
+- which of the pod's terms select the pod itself.
+
+The first three are compiled once, so each pod costs a few look-ups. Spec 06 §2.12, §2.16, §3.7.
 """
 
 from collections.abc import Callable, Iterator
@@ -32,9 +37,10 @@ class Itself(NamedTuple):
 
 
 class AffinityTerms:
-    """The affinity terms and spread constraints of pods with one form and equal `matchLabelKeys` values.
+    """The compiled affinity terms and spread constraints that a group of pods shares.
 
-    `numbers` caches the id of the resulting `Needs` for each `Itself`.
+    The pods have the same form and the same values for `matchLabelKeys`. Their `Needs` can still differ, because a term
+    may select some of the pods but not others. `numbers` maps each such case (an `Itself`) to the id of its `Needs`.
     """
 
     __slots__ = ("numbers", "rule", "spread")
@@ -59,7 +65,10 @@ class AffinityTerms:
 class PodNeeds:
     """Builds the `Needs` of pods, and gives equal needs one id.
 
-    The callback `question` finds the counter of a selector, and `rule_of` finds the affinity terms of a form.
+    It takes two callbacks:
+
+    - `question`: returns the counter of the pods that match a selector.
+    - `rule_of`: returns the affinity terms of a form.
     """
 
     def __init__(
@@ -107,7 +116,8 @@ class PodNeeds:
     def invalidate_terms(self) -> None:
         """Drop the compiled terms.
 
-        Call it when terms select other namespaces, ids were dropped, or forms may be gone.
+        Call this when a namespace selector matches other namespaces than before, when `keep` has dropped ids, or when
+        forms may be gone.
         """
         self._terms.clear()
 
@@ -168,6 +178,6 @@ class PodNeeds:
 
 
 def _label_keys(form: Form) -> tuple[str, ...]:
-    """Return the label keys whose values are part of the form's spread constraints."""
+    """Return the label keys in the `matchLabelKeys` of the form's spread constraints, sorted."""
     constraints = form.spec.topology_spread_constraints
     return tuple(sorted({key for constraint in constraints for key in constraint.match_label_keys}))

@@ -1,7 +1,7 @@
-"""Topology domains of the node rows: which rows share a zone, a rack, a host, and which of them count.
+"""Divides the node rows into topology domains, such as zones, racks or hosts.
 
-Kept until a node is added, removed or changes its labels or taints, then computed again when next read. Spec 06
-§2.12, §2.16 rule 3, §3.7 rule 4.
+Each division is called a partition. Partitions are cached until a node is added or removed, or changes its labels or
+taints. Spec 06 §2.12, §2.16 rule 3, §3.7 rule 4.
 """
 
 from typing import TYPE_CHECKING, NamedTuple
@@ -24,8 +24,9 @@ MOST_READERS = 2000  # sums kept over one partition: at 5,000 nodes 40 kB each
 class Inclusion(NamedTuple):
     """Says which nodes a spread constraint takes into account.
 
-    A node must have all label `keys`. Depending on the constraint's policies, it must also match the pod's node
-    selector and affinity, and have only taints that the pod tolerates.
+    - `keys`: the label keys that a node must have.
+    - `honors_affinity`: the node must also match the pod's node selector and node affinity.
+    - `honors_taints`: the pod must also tolerate the node's taints.
     """
 
     keys: tuple[str, ...]

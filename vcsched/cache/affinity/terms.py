@@ -1,10 +1,13 @@
-"""Relations between pods, as values that can be counted and numbered.
+"""The values by which pod affinity and topology spread are counted.
 
-A `PodCount` counts the pods that match a selector. A `Term` counts the placed pods that have a certain affinity term,
-which repels or attracts new pods that match it. `Needs` are the counts that a pod's own terms and constraints
-require. A pod's match (the second half of its shape) consists of the numbers of the terms that match it and of its
-needs, so pods with equal matches get the same answers whatever their other labels are. Spec 06 §2.12, §2.16, §3.6,
-§3.7.
+- `PodCount`: counts the pods that match a selector.
+- `Term`: counts the placed pods that have a certain affinity term. The term repels or attracts the new pods that it
+  selects.
+- `Needs`: the counts that a pod's own terms and spread constraints read.
+
+Each `Term` and `Needs` has an id. A pod's *match* is a set of such ids: one for the pod's needs, and one for each term
+that selects the pod. The match is part of the pod's shape. Pods with equal matches get the same answers, even if their
+other labels differ. Spec 06 §2.12, §2.16, §3.6, §3.7.
 """
 
 from typing import NamedTuple
@@ -54,9 +57,10 @@ class Counted(NamedTuple):
 
 
 class SpreadBy(NamedTuple):
-    """A spread constraint with its pod counter and the nodes that it takes into account.
+    """A spread constraint, with its pod counter and the nodes that the constraint takes into account.
 
-    `counts_itself` says that the pod being placed matches the constraint, and so adds to its domain's count.
+    `counts_itself` is true if the pod being placed matches the constraint. The pod then adds to the count of its own
+    domain.
     """
 
     constraint: Constraint
@@ -68,8 +72,9 @@ class SpreadBy(NamedTuple):
 class Needs(NamedTuple):
     """The pod counters that one pod's own affinity terms and spread constraints read.
 
-    `together` counts the pods that match all its required affinity terms, summed over each of `together_keys`.
-    `may_start` says that the pod matches these terms itself, so it may be placed while no other pod matches.
+    - `together`: counts the pods that match all required affinity terms.
+    - `together_keys`: the topology keys of those terms.
+    - `may_start`: the pod matches its own required terms, so it may be placed while no other pod matches them.
     """
 
     together: PodCount | None
@@ -92,9 +97,11 @@ NO_NEEDS = Needs(None, (), False, (), (), (), (), False)
 
 
 class Relations:
-    """How a pod relates to other pods: its own `needs`, and the terms of placed pods that select it.
+    """How one pod relates to other pods by affinity and topology spread.
 
-    `keep_off` has the required anti-affinity terms, and `draw` the preferred terms.
+    - `needs`: the counters for the pod's own terms and constraints.
+    - `keep_off`: the required anti-affinity terms of placed pods that select this pod.
+    - `draw`: the preferred terms of placed pods that select this pod.
     """
 
     __slots__ = ("draw", "filtering", "keep_off", "needs", "scoring", "used")

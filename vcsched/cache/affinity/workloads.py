@@ -1,7 +1,7 @@
-"""The selector by which a pod without spread constraints is spread: that of its Services and its owner.
+"""Finds the selector for the default topology spread, which applies to pods without spread constraints.
 
-Services are indexed by namespace; a namespace is indexed again after one of its workloads changed. Owners are looked
-up by name. Spec 06 §3.7 rule 1.
+The selector combines the selectors of the pod's Services and of the pod's owner. Services are indexed by namespace. A
+namespace is indexed again after one of its workloads has changed. Owners are looked up by name. Spec 06 §3.7 rule 1.
 """
 
 from typing import TYPE_CHECKING
@@ -41,7 +41,11 @@ class WorkloadSelectors:
         self._stale.add(namespace)
 
     def rule_of(self, pod: Pod) -> LabelRule:
-        """Return the selector of the pods from which a pod is spread by default; `NOBODY` if no workload selects it."""
+        """Return the selector for a pod's default topology spread: it matches the pods that this pod should be spread
+        from.
+
+        Return `NOBODY` if the pod has neither a Service nor a controller with a selector.
+        """
         if self._all_stale or self._stale:
             self._file()
         meta = pod.metadata

@@ -38,8 +38,8 @@ log = logging.getLogger(__name__)
 class DerivedGangs:
     """Maintains the gangs that are derived from workloads and have no Volcano PodGroup of their own.
 
-    `unused` has, by key, the generated PodGroups whose pods are in derived gangs. They are kept out of the cluster
-    state, where they would wait for pods for ever and be admitted against their queue.
+    A controller may still generate a PodGroup for the pods of such a gang. `unused` stores these PodGroups by key. They
+    are kept out of the cluster state, because each would be admitted to its queue and then wait for pods for ever.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -85,20 +85,23 @@ class DerivedGangs:
         self.changed(job, task.pod)
 
     def left(self, job: Job) -> None:
-        """Note that a derived or staged gang has lost a pod or its PodGroup, or that a pod has another status."""
+        """Note that a derived or staged gang has changed: it lost a pod or its PodGroup, or one of its pods changed
+        status.
+        """
         derived = job.derived
         if job.stages is not None or (derived is not None and (derived.obstacle or derived.minimum_scale > 1)):
             self._stale[job] = None
 
     def outdate(self, job: Job) -> None:
-        """Mark a job's PodGroup for recomputation, if this class derives it or fills in parts of it."""
+        """Mark a job's PodGroup for recomputation. This affects only PodGroups that this class derives or fills in."""
         if job.derived is not None or job in self._given:
             self._stale[job] = None
 
     def changed(self, job: Job, pod: Pod) -> None:
-        """Note a new or changed pod of a derived gang, and keep the generated PodGroup that it names out of scheduling.
+        """Note a new or changed pod of a derived gang.
 
-        A controller adds that name to the pod some time after the pod was created.
+        If the pod names a generated PodGroup, keep that PodGroup out of scheduling. A controller adds the PodGroup's
+        name to the pod some time after the pod was created.
         """
         self._stale[job] = None
         if generated := podflags.job_key(pod):
@@ -134,7 +137,9 @@ class DerivedGangs:
                 self._cache.groups.remove(job)
 
     def sets_aside(self, group: PodGroup) -> bool:
-        """Store a PodGroup in `unused` if its key is listed there, and return whether it is."""
+        """Return whether a PodGroup stays out of scheduling because its key is in `unused`. If so, store the PodGroup
+        there.
+        """
         if is_unused := key_of(group) in self.unused:
             self.unused[key_of(group)] = group
             self.unused_groups.group_changed(key_of(group))
@@ -145,8 +150,8 @@ class DerivedGangs:
     def completed(self, group: PodGroup) -> PodGroup:
         """Return a PodGroup with the fields filled in that scheduling needs.
 
-        The PodGroup of an operator or of a staged vcjob is filled in again as its pods arrive; others are returned
-        unchanged.
+        Only the PodGroups of operators and of staged vcjobs are filled in, and this is repeated as their pods arrive.
+        Any other PodGroup is returned unchanged.
         """
         job = self._cache.groups.job(key_of(group))
         if keys.TASK_STAGES in group.metadata.annotations:
@@ -210,8 +215,8 @@ class DerivedGangs:
     def delete(self, uid: str) -> None:
         """Forget a deleted workload.
 
-        The pods of a deleted owner remain a gang, so that they do not start one by one before they are
-        garbage-collected.
+        If the workload owns pods, these pods remain a gang. This keeps the pods from starting one by one before they
+        are garbage-collected.
         """
         self._cache.groups.stopped_owners.pop(uid, None)
         if (workload := self.workloads.by_uid.get(uid)) is None:
@@ -245,8 +250,12 @@ class DerivedGangs:
     # ---------------------------------------------------------------- deriving
 
     def settle(self) -> None:
-        """Regroup the pods of the workloads that changed, derive the PodGroups that may have changed, and check the
-        waiting pods of jobs that have got another queue."""
+        """Apply the changes that were noted during a batch of events.
+
+        - If a workload has changed, assign its pods to gangs again.
+        - Recompute each derived PodGroup that may have changed.
+        - If a job has moved to another queue, check the queue annotations of its pending pods.
+        """
         faults = self._cache.cluster_state.object_faults
         if self._changed:
             jobs: dict[Job, bool] = {}
@@ -320,10 +329,10 @@ class DerivedGangs:
         job.obj = group
 
     def _refuse(self, job: Job, derived: Derived, obstacle: Obstacle) -> None:
-        """Keep a gang from being scheduled because its PodGroup cannot be derived.
+        """Keep a gang from being scheduled, because its PodGroup cannot be derived.
 
-        A gang with pods on nodes keeps its last PodGroup, so that they still count for its queue, unless its group
-        object was deleted.
+        A gang with pods on nodes keeps its last PodGroup, so that these pods still count against the queue. The
+        exception is a gang whose defining object was deleted.
         """
         if derived.obstacle != str(obstacle) and not obstacle.is_missing:
             log.warning("gang %s: %s", job.key, obstacle)

@@ -39,7 +39,7 @@ def follow(cache: SchedulerCache, job: Job, member: Member | None, tasks: list[T
 
 
 def await_roles(cache: SchedulerCache, job: Job, stages: Stages, origin: Workload, roles: list[Role]) -> None:
-    """Note which roles have started, and keep placeholders for the others."""
+    """Record which roles of a gang have started, and keep placeholders for the roles that have not."""
     live = live_pods(job)
     stages.started = started = _started(roles, live, stages.started)
     awaited = [role for role in roles if (role.template or role.flaw) and role.name not in started]
@@ -51,10 +51,10 @@ def await_roles(cache: SchedulerCache, job: Job, stages: Stages, origin: Workloa
 
 
 def _started(roles: list[Role], live: list[Task], before: frozenset[str]) -> frozenset[str]:
-    """Return the roles that have had their minimum on nodes in this run of the gang.
+    """Return the names of the roles that have had their minimum on nodes since the gang last started.
 
-    `before` has the earlier result. It is discarded if a first-stage pod is pending, which shows that a new run has
-    begun.
+    `before` is the previous result. A pending pod of the first stage shows that the gang is starting over, and then
+    `before` is ignored.
     """
     by_name = {role.name: role for role in roles}
     if any(task.status == PENDING and _comes_first(by_name[task.role], task) for task in live):
@@ -64,7 +64,10 @@ def _started(roles: list[Role], live: list[Task], before: frozenset[str]) -> fro
 
 
 def _comes_first(role: Role, task: Task) -> bool:
-    """Return whether a pod is of the first stage, or the leader of a Job with exclusive placement."""
+    """Return whether a pod is among the first that a gang creates.
+
+    These are the pods of the first stage. In a Job with exclusive placement, only the leader pod comes first.
+    """
     if role.exclusive and role.replica_size > 1:
         return not (number_of(role, task) or 0) % role.replica_size
     return not role.is_deferred

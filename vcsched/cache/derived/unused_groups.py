@@ -1,8 +1,8 @@
 """Writes the phase and the queue of the generated PodGroups whose pods are in derived gangs.
 
-No job has such a PodGroup, but queues count it, and close only when it is Completed. One PodGroup can have the pods of
-several gangs, as that of a Workflow, and one gang several PodGroups, as a JobSet. Counts of pods and reasons are not
-written: the owner and the pods have them.
+No job uses such a PodGroup. But its queue counts the PodGroup, and cannot close until the PodGroup is Completed. One
+PodGroup can have the pods of several gangs, as with a Workflow. One gang can have several PodGroups, as with a JobSet.
+Pod counts and reasons are not written, because the owner and the pods show them.
 """
 
 from typing import TYPE_CHECKING
@@ -77,7 +77,10 @@ class UnusedGroups:
                     self._send(key, group, phase, queue)
 
     def _new_queue(self, key: str, group: PodGroup) -> str:
-        """Return the queue to which all unfinished gangs of a PodGroup have moved, or ""."""
+        """Return the queue that a PodGroup must be moved to, or "" for no move.
+
+        A PodGroup is moved when all unfinished gangs that have its pods have moved to the same queue.
+        """
         gangs = [job for job in self._gangs.get(key, ()) if job.phase != "Completed" and not job.denial]
         named = {job.obj.spec.queue for job in gangs if job.obj is not None}
         if len(named) != 1 or (queue := named.pop()) == self._queues.get(key):
@@ -88,8 +91,8 @@ class UnusedGroups:
     def _send(self, key: str, group: PodGroup, phase: str, queue: str) -> None:
         """Write a PodGroup's phase and queue.
 
-        Any phase but Pending also clears the condition `Unschedulable`, which the PodGroup may have from waiting
-        without pods, as for a dependency.
+        Any phase but Pending also clears the condition `Unschedulable`. The PodGroup may have got that condition while
+        it had no pods, for example while it waited for a dependency.
         """
         ended = () if phase == "Pending" else (REASON_UNSCHEDULABLE,)
         conditions = tuple(
@@ -111,7 +114,10 @@ class UnusedGroups:
 
 
 def _phase(gangs: Collection[Job], shown: str) -> str:
-    """Return the phase of a PodGroup whose pods are in these gangs. Inqueue is skipped, to save a write per job."""
+    """Return the phase for a PodGroup whose pods are in `gangs`. `shown` is the PodGroup's current phase.
+
+    The result is never Inqueue, which saves one write per job.
+    """
     if any(job.phase in ("Running", "Unknown") for job in gangs):
         return "Running"
     is_over = all(job.phase == "Completed" for job in gangs) if gangs else shown == "Completed"

@@ -1,4 +1,4 @@
-"""Follows a vcjob whose minimum includes tasks with `dependsOn`. These are its later stages."""
+"""Handles vcjobs whose minimum includes tasks with `dependsOn`. Such tasks are the later stages of the gang."""
 
 from typing import TYPE_CHECKING
 
@@ -20,9 +20,10 @@ if TYPE_CHECKING:
 
 
 def completed(cache: SchedulerCache, job: Job, group: PodGroup, tasks: list[Task]) -> PodGroup:
-    """Update the placeholders of a vcjob that has these existing `tasks`, and return its PodGroup as it is scheduled.
+    """Update the placeholders of a vcjob, and return the version of its PodGroup that the scheduler uses.
 
-    The minima of the result leave out the later pods that have no placeholders. Raises `Obstacle`.
+    `tasks` are the vcjob's existing pods. Future pods that have no placeholders are subtracted from the minimums of the
+    returned PodGroup. Raises `Obstacle`.
     """
     meta, spec = group.metadata, group.spec
     job.stages = stages = job.stages or Stages()

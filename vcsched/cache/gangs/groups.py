@@ -138,8 +138,10 @@ class Groups:
         self.drop_if_empty(job)
 
     def make_bare(self, job: Job, task: Task) -> None:
-        """Set up the job of pods without a PodGroup, which exists only in the cache and is admitted at once. Its
-        minimum and priority come from its youngest pod, since the owner's template may have changed."""
+        """Set up a job for pods that have no PodGroup. The job exists only in the cache, and is admitted at once.
+
+        The job takes its minimum and priority from its newest pod, since the owner's template may have changed.
+        """
         meta = task.pod.metadata
         if job.obj is not None or job.derived is not None or meta.annotations.get(GROUP_NAME):
             return
@@ -179,7 +181,10 @@ class Groups:
             self._accounting.touch(job)
 
     def set_stopped(self, owner: ObjectMeta, jobs: list[Job | None], *, is_stopped: bool) -> None:
-        """Note whether the owner of these jobs is suspended or has ended. They then reserve nothing in their queue."""
+        """Record whether the `owner` of these jobs is suspended or has ended.
+
+        The jobs of such an owner reserve no resources in their queue.
+        """
         if is_stopped:
             self.stopped_owners[owner.uid] = owner.namespace
         else:
@@ -197,9 +202,9 @@ class Groups:
         return self.namespace_queues.get(namespace) or self._default_queue
 
     def name_queue(self, job: Job, reference: str) -> None:
-        """Put a job into the queue that it names, unless access to that queue was already denied.
+        """Put a job into the queue that `reference` names, unless the job was already denied access to that queue.
 
-        `QueueAccess` judges a newly named queue before the next session.
+        If the job names a new queue, `QueueAccess` checks the access before the next session.
         """
         name = queue_name(reference, job.namespace)
         if name != job.named_queue and job.pending:
@@ -314,9 +319,9 @@ class Groups:
 
 
 def _decides_queue(job: Job, task: Task) -> bool:
-    """Return whether a pod that joins a job without a PodGroup decides the job's queue.
+    """Return whether a pod decides the queue of the job that it joins. The job has no PodGroup.
 
-    It does if it is the job's only pod, or the newest pod of a scalable owner.
+    The job's only pod decides. So does the newest pod, if the owner is scalable.
     """
     is_scaled = any(each.controller and each.kind in SCALED_OWNERS for each in task.pod.metadata.owner_references)
     return all(is_scaled and task.created >= other.created for other in job.tasks.values())

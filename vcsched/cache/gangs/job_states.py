@@ -50,8 +50,10 @@ def state_of(cluster_state: ClusterState, job: Job) -> str:
 
 
 def counts_as_waiting(cluster_state: ClusterState, job: Job) -> bool:
-    """Return whether a job that lacks pods or nodes appears in the lists, counts and metrics of waiting jobs. A failing
-    job does not, nor does a suspended or ended job without a pending pod."""
+    """Return whether a job that lacks pods or nodes appears in the lists, counts and metrics of waiting jobs.
+
+    A failing job is left out. So is a suspended or ended job that has no pending pod.
+    """
     if job.pending:
         return not job.counts[status.FAILED] or state_of(cluster_state, job) != FAILING
     return state_of(cluster_state, job) == PENDING
@@ -66,8 +68,8 @@ def counts_as_running(cluster_state: ClusterState, job: Job) -> bool:
 def needed_pods(cluster_state: ClusterState, job: Job) -> int:
     """Return how many pods a job needs to start.
 
-    For a Job without pods, this is the size of the gang that they will form, which its generated PodGroup does not show
-    yet.
+    A Job without pods is a special case, because its generated PodGroup does not show the minimum yet. The result is
+    then the size of the gang that the Job will create.
     """
     owner = None if job.tasks else owner_of(cluster_state, job)
     if owner is None or owner.source != kinds.JOB.name or job.name != generated_name(owner.metadata.uid):
@@ -76,14 +78,17 @@ def needed_pods(cluster_state: ClusterState, job: Job) -> int:
 
 
 def owner_of(cluster_state: ClusterState, job: Job) -> Workload | None:
-    """Return the controller of a job's PodGroup or, without one, of its pods, if that is watched."""
+    """Return the controller of a job's PodGroup. For a job without a PodGroup, return the controller of its pods.
+
+    Return None if the scheduler does not watch that controller.
+    """
     if job.obj is not None:
         return _controller(cluster_state, job.obj.metadata)
     return next((_controller(cluster_state, task.pod.metadata) for task in job.tasks.values()), None)
 
 
 def awaits_resume(job: Job) -> bool:
-    """Return whether a job is the PodGroup of a deferred Job, and has no pods yet."""
+    """Return whether a job belongs to a Job that will be resumed automatically, and that has no pods yet."""
     return job.obj is not None and AUTO_RESUME in job.obj.metadata.labels and not job.tasks
 
 
@@ -123,7 +128,10 @@ def _controller(cluster_state: ClusterState, meta: ObjectMeta) -> Workload | Non
 
 
 def _is_terminating(cluster_state: ClusterState, job: Job, owner: Workload | None) -> bool:
-    """Return whether a job without live pods is terminating: some pods are being deleted, and need no replacement."""
+    """Return whether a job is terminating: some of its pods are being deleted, and will not be replaced.
+
+    Call this only for a job that has no live pods.
+    """
     leaving = [task for task in job.tasks.values() if task.pod.metadata.deletion_timestamp is not None]
     if not leaving:
         return False
@@ -138,7 +146,8 @@ def _is_terminating(cluster_state: ClusterState, job: Job, owner: Workload | Non
 def _lacks_finished_pods(job: Job) -> bool:
     """Return whether a job only seems to have succeeded, because interrupted pods exited with 0.
 
-    That is so if its driver was interrupted or, without a driver, if it lacks its minimum without the interrupted pods.
+    - A job with a driver pod: True if the driver was interrupted.
+    - Any other job: True if fewer than its minimum of pods succeeded without an interruption.
     """
     pods = [task.pod for task in job.tasks.values() if task.status == status.SUCCEEDED and was_interrupted(task.pod)]
     if drivers := [task.pod for task in job.tasks.values() if pods and is_driver(task.pod.metadata.labels)]:
@@ -147,7 +156,10 @@ def _lacks_finished_pods(job: Job) -> bool:
 
 
 def _end_after_failure(job: Job) -> str:
-    """Return the final state of a job whose pods have all ended, some as failed, and whose owner reports no state."""
+    """Return the final state of a job whose pods have all ended, and at least one of them has failed.
+
+    Use this only if the job's owner reports no state.
+    """
     if drivers := [task.status for task in job.tasks.values() if is_driver(task.pod.metadata.labels)]:
         return FAILED if status.FAILED in drivers else COMPLETED
     return COMPLETED if job.min_available and job.has_started() else FAILED  # an ended vcjob has lost its minimum

@@ -1,7 +1,8 @@
-"""Terminating pods that take too long: a finalizer or a hung kubelet keeps them, or their grace period is huge.
+"""Limits how long the scheduler waits for a terminating pod.
 
-The resources of a terminating pod count as about to be freed, and other pods are pipelined onto them. That has a time
-limit. Afterwards the pod counts as occupying its node, and a job that waited for it looks elsewhere.
+The resources of a terminating pod count as about to be freed, and other pods are pipelined onto them. But a finalizer,
+a hung kubelet or a huge grace period can keep the pod for very long. After the time limit, the pod counts as occupying
+its node. A job that waited for the pod then looks for other nodes.
 """
 
 from heapq import heappop, heappush
@@ -52,7 +53,10 @@ class LingeringPods:
             heappush(self._deadlines, (steady + wait_s, task.uid))
 
     def expire(self, steady: float) -> None:
-        """Stop expecting resources from overdue terminating pods and stale allocations, such as attached volumes."""
+        """Stop counting on overdue resources to be freed.
+
+        These are the resources of overdue terminating pods, and overdue stale allocations such as attached volumes.
+        """
         state = self._accounting.cluster_state
         if not self.are_awaited:
             for name in [name for kind in state.held.in_use for name in kind.expire(steady)]:

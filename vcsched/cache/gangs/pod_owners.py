@@ -21,7 +21,10 @@ def source_of(task: Task) -> kinds.Source | None:
 
 
 def stated(cluster_state: ClusterState, task: Task, annotation: str, *, if_invalid: bool) -> bool | None:
-    """Return a boolean annotation of a pod, or else of its watched owners or its PodGroup; None if none has it."""
+    """Return the value of a boolean annotation for a pod; None if the annotation is not set.
+
+    The pod is checked first, then its watched owners, then its PodGroup. An invalid value counts as `if_invalid`.
+    """
     places = [task.pod.metadata]
     while len(places) < _DEEPEST and (ref := controller_ref(places[-1])) is not None:
         if (owner := cluster_state.part(Workloads).owner(task.namespace, ref.uid)) is None:

@@ -27,14 +27,17 @@ class Shelf:
         self._jobs = EndedJobs(self._steady)
 
     def listed(self) -> None:
-        """Load the shelved objects of the jobs that have not ended, once the initial lists are complete."""
+        """Note that the initial lists are complete, and load the jobs that were shelved meanwhile but have not
+        ended.
+        """
         if self._jobs is not None:
             self._take(self._jobs.listed())
 
     def sift(self, messages: list[Inbound], *, is_live: bool) -> list[Inbound]:
-        """Return the messages to apply: these, less those about shelved jobs, plus deletions for newly shelved jobs.
+        """Filter `messages` through the store of shelved jobs, and return the messages to apply to the cluster state.
 
-        A trial (`is_live` false) shelves no further jobs.
+        Messages about shelved jobs are left out. A deletion is added for each object that is shelved by this call. In a
+        trial (`is_live` is false), no further jobs are shelved.
         """
         if self._jobs is None:
             return messages

@@ -1,9 +1,15 @@
 """Keeps counting a gang's succeeded pods after their objects are deleted.
 
-Succeeded pods count towards their gang's minimum. They may be garbage-collected at any time, for example with their
-node, and the last pods of a Job would then wait for ever. So they stay in their job's counts until a new run begins: a
-pod arrives from another owner or with the name of a counted pod, or a whole minimum is pending. After a restart their
-number is read from the PodGroup's `status.succeeded`, or from the Job's, which includes pods that ended meanwhile.
+Succeeded pods count towards their gang's minimum, but may be garbage-collected at any time, for example with their
+node. The last pods of a Job would then wait for ever. So deleted pods stay in their job's counts until the job starts
+over. Any of these events shows that it does:
+
+- a pod arrives from another owner;
+- a pod arrives with the name of a counted pod;
+- as many pods as the job's minimum are pending.
+
+After a scheduler restart, the count is read from `status.succeeded` of the PodGroup or of the Job. The Job's count
+includes the pods that ended while the scheduler was down.
 """
 
 from collections import Counter
@@ -35,7 +41,7 @@ class History:
         self._parked: dict[str, dict[str, str]] = {}  # `Job.collected` by job key, which has the owner's uid
 
     def collected(self, task: Task) -> None:
-        """Keep counting a succeeded pod that is about to be removed, if one of its job's minimums can need it."""
+        """Keep counting a succeeded pod that is about to be removed, if the job may need the pod to reach a minimum."""
         job = task.job
         if not self.is_kept or job is None or job.min_available <= 1:
             return
@@ -52,7 +58,10 @@ class History:
             self._accounting.count_collected(job, task.name, task.role, sub)
 
     def arrived(self, task: Task) -> None:
-        """Restore the count of deleted succeeded pods for a new pod's job, or reset it if the pod begins a new run."""
+        """Update a job's count of deleted succeeded pods when the job gets a new pod.
+
+        A count that `park` has saved is restored. The count is reset if the new pod shows that the job starts over.
+        """
         job = task.job
         if job is None or not (job.collected or self._parked):
             return
@@ -67,9 +76,9 @@ class History:
         self._assign_roles(job)
 
     def park(self, job: Job) -> None:
-        """Save the succeeded pods of a job without a PodGroup when its last pod is gone.
+        """Save the count of succeeded pods when a job without a PodGroup loses its last pod.
 
-        Its owner may create more pods.
+        The job's owner may still create more pods.
         """
         if (job.bare or job.derived is not None) and job.collected:
             self._parked[job.key] = job.collected
@@ -77,8 +86,10 @@ class History:
                 del self._parked[next(iter(self._parked))]
 
     def restore(self, job: Job, owner: Workload | None = None) -> None:
-        """Count the succeeded pods that an earlier scheduler or the job's owner reported and that are gone. Their roles
-        and sub-groups are unknown."""
+        """Count a job's succeeded pods that were deleted before this scheduler saw them.
+
+        Their number comes from the status of the PodGroup or of `owner`. Their roles and sub-groups are unknown.
+        """
         if not self.is_kept or job.obj is None or job.min_available <= 1:
             return
         succeeded = max(job.obj.status.succeeded, 0 if owner is None else owner.succeeded)
@@ -93,11 +104,11 @@ class History:
         self._assign_roles(job)
 
     def _assign_roles(self, job: Job) -> None:
-        """Guess the roles of the succeeded pods whose number was restored after a restart.
+        """Guess the roles of the deleted succeeded pods that `restore` has counted.
 
-        They count for the roles that are below their minimum, and the rest for a role that has started. A role may only
-        be waiting for a replacement, so each new pod corrects the guess. The owner of a derived gang reports its
-        finished roles itself.
+        These pods are first assigned to the roles that are below their minimum. Any remaining pods go to a role that
+        has started. The guess is repeated for each new pod, because a role may only have been waiting for a
+        replacement. A derived gang needs no guess, since its owner reports which roles have finished.
         """
         if not job.restored or job.derived is not None or not job.enforced_roles:
             return
@@ -125,10 +136,16 @@ def _is_whole_run(job: Job) -> bool:
 
 
 def _run_of(job: Job, task: Task) -> str:
-    """Return the key that the pods of one run share: their owner's uid or, for a derived gang, the job's key."""
+    """Return a key that changes when a job starts over with new pods.
+
+    The key is the uid of the pod's owner. For a derived gang it is the job's key.
+    """
     return job.key if job.derived is not None else controller_uid(task.pod.metadata)
 
 
 def _most_needed(job: Job) -> int:
-    """Return the most succeeded pods worth counting: the job's minimum, or the sum for its sub-groups if larger."""
+    """Return how many succeeded pods a job can need at most.
+
+    That is the job's minimum, or the number of pods in its required sub-groups, whichever is larger.
+    """
     return max(job.min_available, sum([(p.min_sub_groups or 0) * (p.sub_group_size or 1) for p in job.policies]))

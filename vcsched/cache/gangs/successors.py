@@ -1,14 +1,18 @@
 """Successors: placeholders for pods that a gang has lost and that their controller is about to recreate.
 
-A controller needs a moment to see that a pod is gone, and some wait until the pod has terminated. Meanwhile the gang is
-below its minimum, and the resources that it still holds are wasted. So for a limited time placeholders take part in
-sessions like pending pods, and the gang is completed before new jobs have their turn. A placeholder is never bound; it
-only keeps other jobs off its resources until the session ends. Pods that were evicted for other jobs get none.
+A controller needs a moment to see that a pod is gone, and some controllers wait until the pod has terminated. Meanwhile
+the gang is below its minimum, and its remaining resources are wasted. So for a limited time, placeholders are scheduled
+like pending pods, ahead of new jobs. A placeholder is never bound. It only keeps other jobs off its resources until the
+session ends. A pod that was evicted for another job gets no placeholder.
 
-When one rank is disrupted, the others often exit. Such a gang, and one that moves, is *recovering*: its pods are
-expected even if none is left on a node. So is a job that crashes soon after pods were evicted for it. Otherwise a
-borrower would start before each retry, and be evicted again. The same holds for a gang whose pods a StatefulSet
-replaces, as in the rolling update of a LeaderWorkerSet: each new pod is created only when the old one is gone.
+A *recovering* gang gets placeholders even if it has no pod left on a node. A gang is recovering in these cases:
+
+- One of its ranks was disrupted, which often makes the other ranks exit.
+- It is moving to other nodes.
+- It crashed soon after pods were evicted for it. Without placeholders, a borrowing job would start before each retry,
+  and be evicted again.
+- A StatefulSet replaces its pods, as in the rolling update of a LeaderWorkerSet. Each new pod is created only when the
+  old one is gone.
 """
 
 from collections import Counter
@@ -96,14 +100,19 @@ class Successors:
         return is_wanted and owner.metadata.deletion_timestamp is None
 
     def _crashes_on_freed(self, job: Job, task: Task) -> bool:
-        """Return whether a pod that will be retried has failed by itself soon after evictions for its job."""
+        """Return whether a pod has crashed soon after other pods were evicted for its job.
+
+        Only a pod with an owner counts, since the owner will retry. A deleted or disrupted pod does not count.
+        """
         if task.status != FAILED or job.freed_until <= self._cache.steady():
             return False
         meta = task.pod.metadata
         return bool(meta.owner_references) and meta.deletion_timestamp is None and not podflags.is_disrupted(task.pod)
 
     def move(self, job: Job, survivors: list[Task]) -> None:
-        """Expect replacements for all pods of a gang that was just evicted in order to restart on other nodes."""
+        """Expect replacements for all pods of a gang, after its `survivors` were evicted so that it restarts on other
+        nodes.
+        """
         job.is_recovering = True
         for task in [*survivors, *job.pending.values()]:  # or a pending pod would pass for a survivor's successor
             self._await(job, task)
@@ -123,9 +132,13 @@ class Successors:
         self._cache.accounting.touch(job)
 
     def find_partially_bound(self) -> list[Job]:
-        """Mark and return the gangs that an earlier scheduler left partially bound, and expect their lost pods. Call it
-        once, after the initial lists. Unless the PodGroup's phase shows that a gang never had its minimum, it is
-        assumed to have had it, so that a gang that has run is not evicted for losing some pods."""
+        """Mark and return the gangs that an earlier scheduler left partially bound. Call this once, after the initial
+        lists.
+
+        Replacements are expected for the pods that these gangs have lost. Each gang is assumed to have reached its
+        minimum earlier, unless the PodGroup's phase shows otherwise. This keeps a gang that has run from being evicted
+        for losing some pods.
+        """
         self._cache.derived.settle()
         for job in self._cache.cluster_state.jobs.values():
             with self._cache.cluster_state.object_faults.isolate(job):
@@ -142,8 +155,11 @@ class Successors:
         return partially_bound
 
     def _expect_earlier_losses(self, job: Job, most: int) -> int:
-        """Expect the pods that a gang lost before this scheduler started. A deleted pod is assumed to resemble a
-        remaining one, of its role if possible. Return the number of such guesses, which is at most `most`."""
+        """Expect replacements for the pods that a gang lost before this scheduler started.
+
+        A deleted pod is unknown, so it is guessed to resemble a remaining pod, of the same role if possible. At most
+        `most` pods are guessed. Return how many were.
+        """
         alike = {task.role: task for task in job.tasks.values() if not task.best_effort}
         for task in job.tasks.values():
             if task.status in (FAILED, RELEASING):
@@ -192,7 +208,7 @@ class Successors:
     def _still_lacks_pods(self, job: Job) -> bool:
         """Return whether a gang still awaits replacement pods.
 
-        It does if it is partially bound, or if it is restarting with no pod on a node and its owner has not stopped.
+        A partially bound gang does. So does a recovering gang with no pod on a node, unless its owner has stopped.
         """
         if readiness.holding(job.counts) or not job.is_recovering:
             return job.is_partial_gang()
@@ -241,7 +257,10 @@ def _missing(job: Job) -> int:
 
 
 def _missing_roles(job: Job, most: int) -> list[str]:
-    """Return the role of each pod that the gang's minimums need beyond its non-pending pods, at most `most` in all."""
+    """Return one role name for each pod that a gang lacks for its minimums; "" stands for any role.
+
+    Pending pods count as lacking. The list has at most `most` entries.
+    """
     roles: list[str] = []
     for role, least in job.enforced_roles.items():
         roles += [role] * min(most - len(roles), least - _count_non_pending(job.role_counts.get(role)))
@@ -261,7 +280,7 @@ def _placeholder_like(pod: Pod, number: int, role: str) -> Pod:
 
 
 def _needed(job: Job, lost: Iterable[Lost]) -> list[Pod]:
-    """Return the lost pods that the gang needs for its minimums, first those that a role needs."""
+    """Return the `lost` pods that a gang needs for its minimums. Pods that a role's minimum needs come first."""
     valid = {role: readiness.valid(counts) for role, counts in job.role_counts.items()}
     lacking = {role: least - valid.get(role, 0) for role, least in job.enforced_roles.items()}
     needed: list[Pod] = []

@@ -31,7 +31,8 @@ def names_topology(annotations: dict[str, str]) -> bool:
 def report(cache: SchedulerCache, job: Job, obj: Pod | PodGroup, noted: str = "") -> None:
     """Send a warning event about the topology annotations of `obj` that vcsched ignores, at most once per job.
 
-    The event goes to the controller of `obj` if it has one. Annotations named in `noted` were reported already.
+    The event goes to the controller of `obj`, or else to `obj` itself. Annotations that the text `noted` mentions are
+    skipped, because they were reported already.
     """
     meta, reported = obj.metadata, cache.groups.reported_unread
     if job in reported or not (note := note_on_annotations([name for name in meta.annotations if name not in noted])):

@@ -69,7 +69,7 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def write_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None = None) -> bool:
-    """Write what a node offers to the node table. Returns whether it is the first to offer some held resource."""
+    """Write what a node offers to the node table. Return whether it offers a held resource that no node did before."""
     state = cache.cluster_state
     offered, (with_oversubscription, plain) = state.held.offered(node), capacity or capacity_of(node.obj)
     are_new = bool(offered) and state.space.offer(offered)

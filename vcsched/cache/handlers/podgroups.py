@@ -20,8 +20,8 @@ if TYPE_CHECKING:
 def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
     """Apply an added or changed PodGroup, and return why it is invalid, or "".
 
-    A negative minimum is reported and counts as 0. A spec with a list beyond its size limit is rejected: the last valid
-    spec stays in force, and without one the pods wait.
+    A negative minimum is reported and counts as 0. A spec with a list beyond its size limit is rejected, and the last
+    valid spec stays in force. If there was no valid spec, the pods wait.
     """
     if cache.options.gangs_from and cache.derived.sets_aside(obj):
         return ""
@@ -48,8 +48,8 @@ def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
 def _show_status(cache: SchedulerCache, job: Job, obj: PodGroup) -> None:
     """Apply a PodGroup update that changed only the status.
 
-    If a status write of ours is in flight, the comparison waits for its result. Otherwise the job is marked so that its
-    status is compared with ours, but a blocked job stays blocked.
+    The job is marked as changed, so that the next session compares the new status with the status that we want. A
+    blocked job stays blocked. If one of our status writes is in flight, the job is not marked before that write ends.
     """
     job.obj = obj
     if job.status_write:
@@ -61,9 +61,10 @@ def _show_status(cache: SchedulerCache, job: Job, obj: PodGroup) -> None:
 
 
 def _says_the_same(job: Job, obj: PodGroup) -> bool:
-    """Return whether an update of a PodGroup changed only conditions and counts, as our own status writes do.
+    """Return whether a PodGroup update changed only conditions and counts, as our own status writes do.
 
-    The result is False for the identical object, which is passed again when related state has changed.
+    Return False if `obj` is the very object that the job already has. Callers pass that object again to force an
+    update.
     """
     known = job.obj
     return (

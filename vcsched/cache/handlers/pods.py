@@ -30,7 +30,8 @@ if TYPE_CHECKING:
 def _status(cache: SchedulerCache, pod: Pod) -> int:
     """Return the task status for a pod.
 
-    A pod that was stopped and exited with 0 counts as failed, unless its Job counts it as a success.
+    A pod that was deleted while it ran counts as failed, even if it exited with 0. The exception is a pod that its Job
+    counts as a success.
     """
     status = status_of(pod)
     was_stopped = status == SUCCEEDED and podflags.was_stopped(pod)
@@ -38,10 +39,10 @@ def _status(cache: SchedulerCache, pod: Pod) -> int:
 
 
 def _is_stray(cache: SchedulerCache, pod: Pod) -> bool:
-    """Return whether a pod is stray: its `nodeName`, which any user can write, names a node that may not exist.
+    """Return whether a pod is stray: it was created with a `nodeName` that no known node has.
 
-    A pod that a scheduler has bound or a kubelet has accepted is never stray, even if its node is deleted or not
-    selected.
+    Any user can write that field, so the node may not exist. A pod is never stray once a scheduler has bound it or a
+    kubelet has accepted it. That holds even if the node is deleted or fails --node-selector.
     """
     name, status = pod.spec.node_name, pod.status
     if not name or status.phase != "Pending" or name in cache.cluster_state.nodes_by_name:
@@ -51,7 +52,7 @@ def _is_stray(cache: SchedulerCache, pod: Pod) -> bool:
 
 
 def node_came_or_went(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
-    """Reread the pods that became or ceased to be stray because their node was deleted or added."""
+    """After a node was added or deleted, reinsert each of `tasks` for which `_is_stray` now gives another result."""
     for task in list(tasks):
         if task.is_stray != _is_stray(cache, task.pod):
             rejoin(cache, task)
@@ -154,11 +155,11 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
 
 
 def _still_stopped(old: Pod, new: Pod) -> Pod:
-    """Return the new version of a deleted pod, keeping the evidence of how it ended.
+    """Return `new`, the latest version of a deleted pod, with the fields of `old` that show how the pod ended.
 
-    The kubelet sets the deletion grace period to 0 once the containers have ended, and a stopped pod that a finalizer
-    keeps would then seem to have ended by itself. So the period is restored. Likewise, a success that its Job has
-    counted keeps the finalizer that shows this.
+    - The deletion grace period is kept. The kubelet sets it to 0 once the containers have ended, and a stopped pod
+      would then seem to have ended by itself.
+    - The finalizers are kept if the pod's Job counts the pod as a success, because a finalizer is the evidence.
     """
     if podflags.is_counted_success(old):
         return replace(new, metadata=replace(new.metadata, finalizers=old.metadata.finalizers))
@@ -178,7 +179,10 @@ def _is_unconfirmed(task: Task, pod: Pod, status: int) -> bool:
 
 
 def _reads_alike(task: Task, fresh: Task) -> bool:
-    """Return whether `fresh`, built from a newer version of the pod, equals `task` apart from status and node."""
+    """Return whether the tasks `task` and `fresh` are equal, apart from status and node.
+
+    `fresh` was built from a newer version of the same pod.
+    """
     return (
         fresh.form is task.form.as_asked()
         and fresh.job_key == task.job_key
@@ -272,9 +276,11 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
 def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
     """Build a task from a pod.
 
-    A pod whose request is unreadable counts as requesting only a pod slot: it is not scheduled while pending, and still
-    occupies its node while running. A pod that a plugin cannot read, or that has a list beyond its size limit, is not
-    scheduled either. `Task.flaw` gives the reason.
+    A pod is not scheduled in the following cases, and `Task.flaw` then gives the reason:
+
+    - Its request is invalid. The pod counts as requesting one pod slot, so it still occupies its node if it runs.
+    - A plugin raises an error when it reads the pod.
+    - One of its lists is beyond the size limit.
     """
     flaw, read = "", pod
     if not pod.spec.node_name and (excess := limits.pod_excess(pod)):
@@ -401,9 +407,9 @@ def _node(cache: SchedulerCache, task: Task, status: int) -> Node | None:
 
 
 def read_again(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
-    """Reread unchanged pods after a change in what they are read against.
+    """Rebuild tasks from their unchanged pods, because other inputs have changed.
 
-    That may be the resources that nodes offer, the plugins, or whether pods without a PodGroup are scheduled.
+    These inputs are the resources that nodes offer, the plugins, and whether pods without a PodGroup are scheduled.
     """
     for task in list(tasks):
         with cache.cluster_state.object_faults.isolate_pod(task):

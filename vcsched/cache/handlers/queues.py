@@ -61,10 +61,10 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def limits_of(obj: QueueObject, space: Space) -> dict[str, tuple[resources.Amounts, str]]:
-    """Return a queue's capability, guarantee and deserved by field name, each as (amounts, error or "").
+    """Return a queue's capability, guarantee and deserved amounts, as field name -> (amounts, error or "").
 
-    An unreadable entry affects no other. If a list names too many unknown resources, its limits on the resources that
-    nodes offer still apply.
+    An invalid entry is ignored, and the other entries still apply. If a field names too many unknown resources, only
+    its entries for resources that nodes offer apply.
     """
     found: dict[str, tuple[resources.Amounts, str]] = {}
     spec = obj.spec

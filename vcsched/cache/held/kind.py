@@ -1,7 +1,8 @@
 """The interface of a kind of held resource, like Volcano's `Devices` or kube-scheduler's `AddPod` and `RemovePod`.
 
-A kind connects its allocator with the rest of the scheduler, which names no kind. Every method has a default that does
-nothing. Methods about a pod are called only if `applies` was true for it, so a pod that holds nothing costs nothing.
+Each kind connects its own allocator to the scheduler through this interface, so the scheduler need not know the kinds.
+Every method has a default that does nothing. Methods about a pod are called only if `applies` was true for that pod, so
+a pod without held resources costs nothing.
 """
 
 from typing import TYPE_CHECKING, ClassVar
@@ -48,29 +49,37 @@ class HeldResource:
         """Take in a task that has been added to the cluster state, with its node if it has one."""
 
     def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
-        """Follow a change of a task's status, node or visibility. A session may undo it with the opposite change."""
+        """Update this kind's state after a task changed its status or node, or was hidden from filters or shown again.
+
+        `old` and `was_hidden` are the task's previous node and visibility. A session may undo the change with a second
+        call.
+        """
 
     def observed(self, task: Task) -> None:
         """Update this kind's state after the watch has shown a change of a task's node, status or annotations."""
 
     def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
-        """Forget a task that has been taken off its node. Unless it is gone `for_good`, it joins again at once."""
+        """Forget a task that has been taken off the node `old`. Unless `for_good` is set, `join` follows at once."""
 
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
-        """Return the placeholder `pods` with their own claims in place of those of `like`.
+        """Return the placeholder `pods`, changed so that each names its own claims.
 
-        The placeholders stand for lost pods of a gang, and are copies of the surviving task `like`.
+        The placeholders stand for lost pods of a gang. They were copied from the surviving task `like`, so they still
+        name that task's claims.
         """
         return pods
 
     def for_later_pod(self, pod: Pod) -> Pod:
-        """Return a placeholder for a later stage's pod, without references to claims that do not exist yet."""
+        """Return the placeholder `pod` of a later stage, without its references to claims that do not exist yet."""
         return pod
 
     # ------------------------------------------------------------------ what it requires of a node
 
     def need(self, task: Task) -> Hashable | None:
-        """Return what the task's own objects require of a node now. It becomes a part of the task's shape."""
+        """Return what the task's objects of this kind, such as its claims, require of a node now.
+
+        The result becomes part of the task's shape.
+        """
         return None
 
     def awaits_objects(self, task: Task) -> bool:
@@ -96,10 +105,10 @@ class HeldResource:
         return {}
 
     def charge(self, task: Task) -> Charge | None:
-        """Return the amounts that a task is charged for this kind, or would be if it is pending.
+        """Return the amounts that a task is charged for this kind. For a pending task, return what it would be charged.
 
-        They replace requests of the same name. The kind adds a task to `HeldResources.outdated` when the result may
-        have changed.
+        A charged amount replaces the task's request for the same resource. When the result may have changed, the kind
+        must add the task to `HeldResources.outdated`.
         """
         return None
 
@@ -108,20 +117,25 @@ class HeldResource:
         return None
 
     def charge_for(self, asked: Mapping[str, float]) -> Amounts:
-        """Return the least that pods which do not exist yet would take, given the sum of their requests."""
+        """Return the least that pods which do not exist yet would be charged. `asked` is the sum of their requests."""
         return {}
 
     # ------------------------------------------------------------------ what a leaving pod frees
 
     def hide_leftovers(self, node: Node) -> bool:
-        """Make filters treat as free what a node's former pods still hold. Return whether to call `show_leftovers`."""
+        """Make filters treat resources as free that are still allocated to pods which have left a node.
+
+        Return True if the caller must undo this with `show_leftovers`.
+        """
         return False
 
     def show_leftovers(self, node: Node) -> None:
         """Undo `hide_leftovers`."""
 
     def expire(self, steady: float) -> Iterable[str]:
-        """Stop expecting overdue allocations of former pods to be released, and return the names of their nodes."""
+        """Give up waiting for overdue allocations of departed pods to be released. Return the names of the affected
+        nodes.
+        """
         return ()
 
     # ------------------------------------------------------------------ the bind
@@ -149,7 +163,9 @@ class HeldResource:
         return ""
 
     def capacity_written(self, node: Node) -> None:
-        """Write this kind's own cells of a node's table row again, after its allocatable amounts were overwritten."""
+        """Restore this kind's cells in a node's table row, after the node's allocatable amounts were written to the
+        row.
+        """
 
     def node_gone(self, node: Node) -> None:
         """Forget a deleted node. Its tasks have left it."""
@@ -174,5 +190,8 @@ class HeldResource:
         return ()
 
     def for_recording(self, obj: Object) -> Object | None:
-        """Return the version of a changed object to record; None if the scheduler's decisions caused the change."""
+        """Return the version of a changed object that goes into a recording.
+
+        Return None if the change only results from the scheduler's own decisions.
+        """
         return obj

@@ -1,8 +1,8 @@
-"""`ClusterState.held`: passes events on to the kinds of held resources, and keeps one account of what each pod takes.
+"""`ClusterState.held`: passes events on to the kinds of held resources, and keeps each task's request up to date.
 
-That account is the task's request: the amounts of its spec, with those that the kinds charge for it. Nodes, jobs and
-queues sum up requests, so limits, shares, reclaim and reservations all count the same. For a pending pod the request
-is the least that it can take, which no node filter may overstate; `Request.most` is the most.
+A task's request combines the amounts in the pod's spec with the amounts that the kinds charge. Nodes, jobs and queues
+sum up these requests, so limits, shares, reclaim and reservations all use the same numbers. For a pending pod, the
+request is a lower bound, so that no filter rejects a node wrongly. `Request.most` is the upper bound.
 """
 
 from typing import TYPE_CHECKING
@@ -24,9 +24,11 @@ if TYPE_CHECKING:
 class HeldResources:
     """Passes events on to all kinds of held resources, and keeps the requests of tasks in step with their charges.
 
-    `kinds` has all kinds, and `in_use` those that have applied to a pod. `outdated` has the tasks whose charge may have
-    changed, until `recharge`. `varies` is set once the charge of a pending pod has depended on its node. In `divided`,
-    each kind lists the charges that several jobs share, under keys of its own.
+    - `kinds`: all kinds.
+    - `in_use`: the kinds that have applied to some pod.
+    - `outdated`: the tasks whose charge may have changed since the last `recharge`.
+    - `varies`: whether the charge of any pending pod has ever depended on the node.
+    - `divided`: the charges that several jobs share. Each kind chooses the keys of its entries.
     """
 
     def __init__(self, cache: SchedulerCache, kinds: Iterable[type[HeldResource]]) -> None:
@@ -80,9 +82,7 @@ class HeldResources:
         return self._forms.charged(asked, Charge(least, most)) if most and not task.is_stray else asked
 
     def charged_for(self, asked: Mapping[str, float]) -> Amounts:
-        """Return `asked`, the summed requests of pods that do not exist yet, with the least charges of all kinds
-        applied.
-        """
+        """Return the least that pods which do not exist yet would be charged. `asked` is the sum of their requests."""
         amounts = dict(asked)
         for kind in self.in_use:
             amounts.update(kind.charge_for(asked))

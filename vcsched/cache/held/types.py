@@ -29,7 +29,10 @@ class ResourceTypes(Protocol):
         """Return the request `plain` with amounts per GPU type added, for a task on `node` or without a node."""
 
     def on_node(self, task: Task, request: Request, node: Node | None) -> Request:
-        """Return a task's request with the GPU types of `node`, or with its pending types if `node` is None."""
+        """Return `request` with the GPU types that the task gets on `node`.
+
+        If `node` is None, use the GPU types that the task requests while it is pending.
+        """
 
     def last_charge(self, task: Task) -> Request:
         """Return the request that a finished pod had on its node."""

@@ -1,8 +1,10 @@
-"""NamespaceQueues as queues of the cluster state, and their conditions (spec 12).
+"""Turns NamespaceQueues into queues of the cluster state, and writes their conditions (spec 12).
 
-A NamespaceQueue that is not ready is a closed queue that deserves nothing. It hangs below the root, so that it cannot
-affect a Queue that has not authorised it. If it was ready before, it stays below its last cluster Queue, against which
-its running pods still count.
+A NamespaceQueue that is not ready becomes a closed queue that deserves nothing. Its parent is then the root queue, so
+that it cannot affect a Queue that has not authorised it.
+
+The exception is a NamespaceQueue that was ready before. Its parent is the cluster Queue that it was last under, so that
+its running pods still count against that Queue.
 """
 
 from datetime import UTC, datetime

@@ -1,8 +1,9 @@
-"""Keeps a pod from starting in a queue other than the one that it names.
+"""Keeps a pod from starting in a queue other than the one that the pod names.
 
-A job has one queue. Without a PodGroup, that may come from another of its pods. A waiting pod that names a different
-one then gets a flaw, so it waits with that reason and the job's other pods are not affected. A PodGroup decides for all
-its pods, because an edit of it moves the job.
+A job has one queue. A job without a PodGroup takes the queue from one of its pods. If another pending pod names a
+different queue, that pod is marked as invalid and waits. The job's other pods are not affected.
+
+A PodGroup's queue applies to all of its pods, because editing the PodGroup is the way to move a job.
 """
 
 from typing import TYPE_CHECKING
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
 class PodQueues:
     """Checks that a pod's queue annotation agrees with its job's queue.
 
-    `moved` has the jobs with pending pods whose queue has changed since the last call of `outdated`.
+    `moved` has the jobs that changed their queue while they had pending pods. `outdated` empties it.
     """
 
     def __init__(self, cluster_state: ClusterState) -> None:
@@ -47,7 +48,7 @@ class PodQueues:
 
 
 def overruled_queue(job: Job) -> list[str]:
-    """Return a warning if a pod names another queue than its PodGroup."""
+    """Return a warning if one of a job's pods names a different queue than the job's PodGroup does."""
     for task in job.tasks.values() if _has_podgroup(job) else ():
         named = task.pod.metadata.annotations.get(QUEUE_NAME)
         if named and queue_name(named, job.namespace) != job.named_queue:

@@ -1,6 +1,7 @@
 """Predicts what webhooks and admission plugins will add to a gang's later pods, from one of its existing pods.
 
-In doubt, a placeholder is made to fit too many nodes: one that fits too few would keep its gang waiting for ever.
+When in doubt, the prediction lets a placeholder fit too many nodes. A placeholder that fits too few nodes would keep
+its gang waiting for ever.
 """
 
 from typing import TYPE_CHECKING
@@ -18,7 +19,10 @@ if TYPE_CHECKING:
 
 
 class ObservedAdmission:
-    """What admission added to the existing pod `sibling`, found by comparing it with its template's `traits`."""
+    """The changes that admission webhooks and plugins made to `sibling`, an existing pod of a gang.
+
+    The changes are found by comparing the pod with `traits`, which describe the pod's template.
+    """
 
     def __init__(self, cache: SchedulerCache, sibling: Task, traits: TemplateTraits) -> None:
         self._traits = traits
@@ -37,9 +41,9 @@ class ObservedAdmission:
         self._is_of_template = bool(traits.containers) and names.issuperset(traits.containers)
 
     def apply(self, pod: Pod, traits: TemplateTraits) -> Pod:
-        """Return a placeholder pod with the additions that admission made to its sibling.
+        """Return the placeholder `pod` with the same additions that admission made to the sibling pod.
 
-        `traits` are its template's.
+        `traits` describe the placeholder's template.
         """
         spec, seen = pod.spec, self._spec
         # As the admission plugin ExtendedResourceToleration does.
@@ -61,7 +65,10 @@ class ObservedAdmission:
         return replace(pod, spec=admitted)
 
     def _injected(self, containers: tuple[Container, ...], traits: TemplateTraits) -> tuple[Container, ...]:
-        """Return the sibling's injected containers, if a pod with these template traits would get them too."""
+        """Return those of the sibling pod's `containers` that admission injected.
+
+        Return none if a pod whose template has these `traits` would not get the same injections.
+        """
         if not self._is_of_template or traits.injection != self._traits.injection:
             return ()
         stated = self._traits.containers + traits.containers

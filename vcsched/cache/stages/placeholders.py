@@ -1,8 +1,8 @@
 """The placeholders of gangs whose pods come in stages (docs/concepts/workloads.md#stages).
 
-A placeholder stands for each pod that is still to come. It is a task like any other, so the gang is ordered, limited,
-placed, reserved for and evicted as a whole. But nothing is written to the API server for it: its bind only holds its
-resources, until the real pod inherits its node as a nomination or the time is up.
+Each pod that is still to come gets a placeholder. A placeholder is an ordinary task, so ordering, limits, placement,
+reservations and evictions all see the whole gang. But nothing is written to the API server for a placeholder. Binding
+one only holds resources on its node. The hold ends when the real pod is nominated to that node, or when the time is up.
 """
 
 from collections import defaultdict, deque
@@ -40,7 +40,8 @@ class Unforeseeable(Exception):
 class Slot(NamedTuple):
     """Identifies one future pod of a gang by role and number.
 
-    If the pod runs after pods that have not ended yet, `beyond` is what it needs in addition to their resources.
+    `beyond` is set if the pod will replace pods of an earlier stage that have not ended yet. It has the amounts that
+    the pod needs on top of what those earlier pods will free.
     """
 
     role: Role
@@ -65,7 +66,7 @@ class Forecast(Protocol):
 
 
 def live_pods(job: Job) -> list[Task]:
-    """Return the existing pods of a gang that count for its minimum, or will."""
+    """Return the pods of a gang that have not failed and are not terminating. Placeholders are left out."""
     return [task for task in job.tasks.values() if not task.is_placeholder and task.status not in (FAILED, RELEASING)]
 
 
@@ -78,8 +79,8 @@ def _is_unprepared(task: Task) -> bool:
 class StagedGang:
     """The placeholders of one staged gang.
 
-    `bound_at` is when one of its pods was last being bound, and `until` is when the placeholders expire; both are unix
-    times.
+    - `bound_at`: the last unix time at which a pod of the gang was being bound.
+    - `until`: the unix time at which the placeholders expire.
     """
 
     placeholders: dict[Slot, Task] = field(default_factory=dict)
@@ -113,8 +114,12 @@ class Placeholders:
     def expire(self) -> None:
         """Mark the gangs whose placeholders need an update.
 
-        These are gangs whose hold has expired, whose new pods may be ready for placement, or that have lost a node, and
-        gangs with sequential stages after a change of nodes or limits.
+        A gang is marked in any of these cases:
+
+        - Its hold has expired.
+        - It has new pods that may be ready for placement.
+        - One of its placeholders has lost its node.
+        - Its stages run one after another, and nodes or queue limits have changed.
         """
         faults = self._cache.cluster_state.object_faults
         for job in faults.select(self._sequences, lambda job: self._sequences[job] != self._surroundings(job)):
@@ -127,15 +132,15 @@ class Placeholders:
                     self._outdate(job)
 
     def _surroundings(self, job: Job) -> Hashable:
-        """Return a value that changes with the nodes and queue limits.
+        """Return a value that changes when nodes or queue limits change.
 
-        These decide what one stage frees for the next.
+        Nodes and limits decide which resources of one stage the next stage can reuse.
         """
         state = self._cache.cluster_state
         return state.node_log.position, state.global_version, job.queue
 
     def bind(self, task: Task) -> None:
-        """Keep an allocated placeholder on its node. Its status is Binding while that of any pod of its gang is."""
+        """Keep an allocated placeholder on its node by giving it the status Binding. No bind is sent."""
         assert task.node is not None
         assert task.job is not None
         self._cache.accounting.place(task, BINDING, task.node)
@@ -157,12 +162,12 @@ class Placeholders:
         return (0, inf) if gang is None else (len(gang.placeholders), gang.until)
 
     def warning(self, job: Job) -> str:
-        """Return why a gang that awaits pods has no placeholders, or ""."""
+        """Return why no placeholders could be made for a gang's future pods, or ""."""
         gang = self._gangs.get(job)
         return "" if gang is None else gang.warning
 
     def obstacle(self, job: Job) -> str:
-        """Return why the placeholders of a gang that has some can never fit, or ""."""
+        """Return why a gang's placeholders can never fit, or "". The gang must have placeholders."""
         return self._gangs[job].obstacle
 
     def apply_in_simulation(self) -> list[Task]:
@@ -192,10 +197,11 @@ class Placeholders:
         self._remove(gang, list(gang.placeholders))
 
     def update(self, job: Job, forecast: Forecast | None, *, is_waiting: bool) -> None:
-        """Update a gang's placeholders to match its pods and the forecast.
+        """Update a gang's placeholders to match the gang's pods and `forecast`. If `forecast` is None, remove all
+        placeholders.
 
-        Without a forecast, all are removed. `is_waiting` says that the gang has pending pods that must not start
-        without placeholders, even after its hold has ended.
+        Pass `is_waiting` if the gang has pending pods that must not start without placeholders. The placeholders are
+        then kept even after the gang's hold has ended.
         """
         gang, live = self._gangs.setdefault(job, StagedGang()), live_pods(job)
         forecast = forecast if self._hold_s else None
@@ -219,8 +225,10 @@ class Placeholders:
             self._holding.pop(job, None)
 
     def _time_limit(self, gang: StagedGang, live: list[Task]) -> float:
-        """Return when a hold ends; infinity if no pod has a node. It counts from the start times of the pods, so a
-        restart of the scheduler does not renew it."""
+        """Return the unix time at which a gang's hold ends; infinity if none of its pods has a node.
+
+        The time counts from the latest start of a pod, so a scheduler restart does not extend the hold.
+        """
         if not gang.bound_at or any(task.status == BINDING for task in live):
             gang.bound_at = self._cache.clock()
         starts = [task.pod.status.start_time for task in live if task.node_name]
@@ -259,7 +267,10 @@ class Placeholders:
                 cache.accounting.touch(job)
 
     def _stands(self, task: Task, awaits_stage: bool) -> bool:
-        """Return whether a placeholder can stay as it is. It loses its node when the gang's hold has ended."""
+        """Return whether a placeholder can be kept unchanged.
+
+        A placeholder on a node can be kept only while the gang's hold lasts, which `awaits_stage` says.
+        """
         if task.status == RELEASING or not task.is_placeholder or task.uid not in self._cache.cluster_state.tasks:
             return False
         return task.status == PENDING or (awaits_stage and task.node is not None)
@@ -284,7 +295,7 @@ class Placeholders:
 
 
 def _hand_over(replaced: dict[Slot, Task], job: Job) -> None:
-    """Nominate the new pods of a gang to the nodes of the placeholders that they replace, in rank order."""
+    """Nominate a gang's new pods, in rank order, to the nodes of the `replaced` placeholders."""
     nodes: dict[str, deque[str]] = defaultdict(deque)
     for slot in sorted(replaced, key=lambda slot: slot.number):
         if name := replaced[slot].node_name or nominated_node_name(replaced[slot]):

@@ -1,8 +1,8 @@
-"""Gangs of Deployments and StatefulSets while they are updated or scaled down (docs/concepts/gangs.md#rolling-updates).
+"""Gangs of Deployments and StatefulSets during an update or a scale-down (docs/concepts/gangs.md#rolling-updates).
 
-Each ReplicaSet of a Deployment is a job, and the Deployment creates further pods only when the first new ones are
-ready. So no revision has the gang's minimum by itself. The running pods of the other revisions count towards it; if
-there are none, placeholders stand for the pods that the newest revision still gets.
+Each ReplicaSet (revision) of a Deployment is a job. The Deployment creates further pods only when the first new pods
+are ready, so no revision reaches the gang's minimum by itself. The running pods of the other revisions therefore count
+towards the minimum. If no such pods run, placeholders stand for the pods that the newest revision will still get.
 """
 
 from typing import TYPE_CHECKING
@@ -50,7 +50,10 @@ class Rollouts:
             self._unsettled.add(_workload(new))
 
     def is_starting(self, job: Job) -> bool:
-        """Return whether a job is the newest revision of a gang that did not run when it was updated."""
+        """Return whether a job is the newest revision of an updated workload, and has to start its gang by itself.
+
+        That is so while the job is below its minimum and no pod of another revision holds resources.
+        """
         return job in self._starting
 
     def refresh(self) -> None:
@@ -107,7 +110,10 @@ class Rollouts:
             self._cache.placeholders.drop(job)
 
     def _jobs(self, revision: ReplicaSet | StatefulSet) -> list[Job]:
-        """Return the generated or derived group of a revision. A PodGroup that a user wrote is followed as written."""
+        """Return the jobs of a revision that have a generated or derived PodGroup.
+
+        A job whose PodGroup a user wrote is left out, because its minimum applies as written.
+        """
         meta, jobs = revision.metadata, self._cache.cluster_state.jobs
         names = generated_name(meta.uid), f"{KINDS[type(revision)].kind.lower()}:{meta.name}:{meta.uid[-8:]}"
         return [jobs[key] for key in [f"{meta.namespace}/{name}" for name in names] if key in jobs]

@@ -1,5 +1,8 @@
-"""Stages of a JobSet that wait for others to complete. Their placeholders take only what they need beyond the earlier
-pods, so that a sequence counts by its largest stage."""
+"""Computes the placeholders for JobSet stages that start only after earlier stages have completed.
+
+Such a stage can reuse the resources of the earlier pods, so its placeholders request only the remainder. A sequence of
+stages thus counts as much as its largest stage.
+"""
 
 import heapq
 from collections import defaultdict
@@ -35,9 +38,11 @@ _CLAIMS = "claims/"  # begins a resource name that stands for the device claims 
 
 
 class Peak(NamedTuple):
-    """The peak resources (`taken`) of a role together with the stages before it.
+    """The most resources that a role and the stages before it use at any one time.
 
-    `pod` is one of the role's pods, and `nodes` are the nodes on which its pods are placed.
+    - `taken`: these resources.
+    - `pod`: one of the role's pods.
+    - `nodes`: the nodes on which the role's pods are placed.
     """
 
     role: Role
@@ -47,7 +52,10 @@ class Peak(NamedTuple):
 
 
 def taken_by(pods: list[Pod], placeholders: list[Beyond], earlier: Taken) -> Taken:
-    """Return, by resource, the amounts in `earlier` plus the amount of each pod and placeholder."""
+    """Return a copy of `earlier` with the requests of `pods` and `placeholders` added.
+
+    The result maps each resource to a list with one amount per pod.
+    """
     taken: Taken = defaultdict(list, {name: list(amounts) for name, amounts in earlier.items()})
     for amounts in [*map(_asked_by, pods), *map(dict, placeholders)]:
         for name, amount in amounts.items():
@@ -70,10 +78,10 @@ def limits_of(state: ClusterState, job: Job | None) -> Amounts:
 
 
 def freed_for(state: ClusterState, pod: Pod, count: int, peaks: list[Peak], limits: Amounts) -> Taken:
-    """Return the resources that earlier roles will free for `count` copies of `pod`.
+    """Return the resources that earlier roles will free for `count` copies of `pod`. `peaks` describes those roles.
 
-    A role on nodes that the pod cannot use counts only for resources of which both stages together would exceed
-    `limits`.
+    An earlier role may run only on nodes that `pod` cannot use. Such a role frees nothing but queue capacity. So it
+    counts for a resource only if both stages together would exceed the queue's `limits` for that resource.
     """
     usable, request = _capacity_for(state, pod), pod_request(pod)
     nodes = state.nodes_by_name.values()
@@ -129,10 +137,13 @@ def beyond(pod: Pod, count: int, earlier: Taken) -> list[Beyond]:
 
 
 def _remainders(asked: float, count: int, earlier: list[float]) -> list[float]:
-    """Distribute the `earlier` amounts over `count` pods that each need `asked`; return what each lacks, ascending.
+    """Return how much of one resource each of `count` pods still lacks, in ascending order.
 
-    A pod's share and its remainder fit wherever the pod would. An amount larger than `asked` covers several pods,
-    rounded up, since their remainder might fit on no node although each stage does.
+    Each pod needs `asked`. `earlier` has the amounts that earlier pods will free, which are divided among the new pods.
+    A pod's freed amount plus its remainder fits wherever the pod would fit.
+
+    A freed amount above `asked` covers several pods, and their number is rounded up. Otherwise a remainder might fit on
+    no node, although each stage fits.
     """
     dealt = [0.0] * count
     for used in sorted(earlier, reverse=True) if asked else ():
@@ -146,9 +157,9 @@ def _remainders(asked: float, count: int, earlier: list[float]) -> list[float]:
 
 
 def reduced(pod: Pod, amounts: Amounts) -> Pod:
-    """Return a placeholder that requests only `amounts`, without the volumes, ports and pod affinity of `pod`.
+    """Return a copy of `pod` that requests only `amounts`, for use as a placeholder.
 
-    These could conflict with the pods of an earlier stage.
+    The copy has no volumes, ports or pod affinity, because these could conflict with the pods of an earlier stage.
     """
     names = [name for name, amount in amounts.items() if amount and name != keys.PODS]
     asked: Quantities = {**quantities({name: amounts[name] for name in names if not name.startswith(_CLAIMS)})}
@@ -167,5 +178,8 @@ def reduced(pod: Pod, amounts: Amounts) -> Pod:
 
 
 def _identifying(labels: dict[str, str]) -> dict[str, str]:
-    """Return only the labels that give role and rank, so that no earlier pod's anti-affinity repels the pod."""
+    """Return only the labels that give a pod's role and rank.
+
+    Other labels could match the anti-affinity of a pod of an earlier stage.
+    """
     return {key: labels[key] for key in (keys.JOBSET_ROLE, keys.JOBSET_JOB_INDEX, keys.COMPLETION_INDEX)}

@@ -81,7 +81,10 @@ class Accounting:
                     raise
 
     def _retype(self, task: Task) -> None:
-        """Charge a moving task for the GPU type of its new node. DRA devices are chosen later."""
+        """Charge a task for the GPU type of the node that it has just moved to.
+
+        A task with DRA devices is only marked for a later recharge, because its devices are not chosen yet.
+        """
         if task.devices is not None:
             self.cluster_state.held.outdated[task] = None
             return
@@ -357,7 +360,9 @@ class Accounting:
         self.cluster_state.priorities.count(job, int(sign))
 
     def set_contribution(self, job: Job, contribution: Contribution | None) -> None:
-        """Replace what a job adds to its queue's reserved sums (`CONTRIBUTIONS`), and tell `passed_over` of it."""
+        """Replace what a job adds to its queue's reserved sums (`CONTRIBUTIONS`). Also update the sums in
+        `passed_over`.
+        """
         self.cluster_state.passed_over.changed(job)
         if contribution == job.contribution or (queue := job.queue) is None:
             return

@@ -18,10 +18,10 @@ MOST_ABSENT = 64  # columns of labels that pods name and no node has
 
 
 def compact_if_due(cluster_state: ClusterState) -> None:
-    """Compact the node table if a quarter of its rows are deleted nodes, or most values of a column are outdated.
+    """Compact the node table if a quarter of its rows belong to deleted nodes, or if a column has many outdated values.
 
-    Outdated values cost time, because rules are evaluated for every value, and some values, such as an autoscaler's
-    taints, differ for each node and time.
+    A value is outdated if no node has it any more. Such values cost time, because rules are evaluated for every value.
+    They pile up when a value differs for each node and time, as an autoscaler's taints do.
     """
     rows, labels = cluster_state.nodes.n, cluster_state.label_columns
     dead = rows - len(cluster_state.nodes_by_name)

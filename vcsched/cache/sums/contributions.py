@@ -1,9 +1,9 @@
-"""What a job adds to the reserved sums of its queue.
+"""Computes what a job adds to the reserved sums of its queue.
 
-Four sums of a queue do not follow from single tasks but from a job as a whole: its phase, its minimum and what it
-holds. They are sums of one contribution per job, which is computed again before a session opens if the job changed;
-`accounting` replaces the old contribution. They do not change during a session, so plugins add what they admit
-themselves (spec 05 §1.2, §11.1, docs/design.md#incremental-sums).
+Four sums of a queue depend on whole jobs and not on single tasks: on each job's phase, minimum and held resources. Each
+job has one *contribution* to these sums. Before a session opens, the contributions of the changed jobs are recomputed,
+and `accounting` replaces the old ones. The sums do not change during a session, so a plugin must itself add the jobs
+that it admits (spec 05 §1.2, §11.1, docs/design.md#incremental-sums).
 """
 
 from typing import TYPE_CHECKING
@@ -22,12 +22,16 @@ INQUEUE, ADMITTED, RUNNING_RESERVE, ELASTIC = range(4)
 def contribution(job: Job, cluster_state: ClusterState) -> Contribution:
     """Return what a job adds to the reserved sums of its queue now.
 
-    A job in phase Inqueue reserves what it lacks of its minimum resources. So does a running job that has just lost
-    pods, or that holds at least its minimum number of pods; one whose driver is done must not reserve again. For
-    overcommit, the whole minimum of an Inqueue job counts, and what a running job lacks. What a job holds beyond its
-    minimum counts as elastic.
+    - `INQUEUE`: what an Inqueue or running job lacks of its minimum resources.
+    - `ADMITTED`, for overcommit: the whole minimum resources of an Inqueue job.
+    - `RUNNING_RESERVE`, for overcommit: what a running job lacks of its minimum resources.
+    - `ELASTIC`: what a job holds beyond its minimum resources.
 
-    A job reserves nothing if it was passed over, is denied its queue, has a fault or has a stray task.
+    A job counts as running here if it holds its minimum number of pods, or has just lost pods. So a job whose driver is
+    done does not reserve again.
+
+    A job reserves nothing if it was passed over, is denied its queue, was stopped by an internal error, or has a stray
+    task.
     """
     holding = readiness.holding(job.counts)
     found: list[tuple[int, int, float]] = []

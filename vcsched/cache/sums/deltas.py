@@ -55,8 +55,11 @@ class Deltas(dict[Request, FloatArray]):
 
 
 def counted_in(column: str, request: Request) -> Request:
-    """Return the request to add to the sum `column`. For `requested`, a queue's demand, this is the most that the pod
-    can take of each resource and GPU type, because a queue's share is capped at its demand."""
+    """Return the request to add to the sum named `column`.
+
+    The sum `requested` is a queue's demand, which caps the queue's share. For that sum, return the most that the pod
+    can take of each resource and GPU type. For any other sum, return `request` itself.
+    """
     return request.as_demand() if column == "requested" else request
 
 

@@ -1,7 +1,8 @@
-"""Frees the columns of resources that no node offers and no object names any more, between sessions.
+"""Frees the table columns of unused resources, between sessions.
 
-Those columns are limited in number (`columns.space`), and deleted jobs must not keep them from others. They are freed
-only when they run out, so a cluster whose users name existing resources never pays for the search.
+A resource is unused if no node offers it and no object names it any more. Resources that no node offers get a limited
+number of columns (`columns.space`), and deleted jobs must not use these up. Columns are freed only when none is left.
+So the search never runs in a cluster whose users request only existing resources.
 """
 
 from typing import TYPE_CHECKING
@@ -54,7 +55,7 @@ def _unused(state: ClusterState) -> set[str]:
 def _has_amounts(state: ClusterState, column: int) -> bool:
     """Return whether any node or job has a nonzero amount in a resource column.
 
-    Nodes are checked because they have amounts in the columns of GPU types without offering those resources.
+    Nodes must be checked too: a node can have an amount in a GPU type's column without offering that resource itself.
     """
     tables = state.job_table, state.nodes
     return any(getattr(table, name)[column, : table.n].any() for table in tables for name in table.AMOUNTS)

@@ -1,8 +1,10 @@
-"""The tables of the cluster state: nodes and jobs (docs/design.md#tables). Written by `accounting`.
+"""The tables of the cluster state: nodes and jobs (docs/design.md#tables). Only `accounting` writes them.
 
-A node has two sets of sums. The scheduler's own (`alloc` … `pipelined`) says what may be given out; the Kubernetes
-view (`view_*`) says what filters and scorers of Kubernetes would see: status allocatable without oversubscription,
-and the pods on the node without those evicted in this session.
+A node has two sets of sums:
+
+- The scheduler's own sums (`alloc` … `pipelined`) say what may be given out.
+- The *Kubernetes view* (`view_*`) says what the filters and scorers of Kubernetes would see. It has the node's
+  allocatable amounts without oversubscription. It leaves out the pods that were evicted in this session.
 """
 
 from collections.abc import Callable, Mapping

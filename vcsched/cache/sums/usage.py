@@ -16,8 +16,10 @@ if TYPE_CHECKING:
 class ResourceUsers(NamedTuple):
     """Who uses one resource.
 
-    `jobs` counts this scheduler's jobs that use it, and `largest` is the job that uses most, namely `most`. `used` is
-    the total, including the pods of other schedulers.
+    - `used`: the total in use, including the pods of other schedulers.
+    - `jobs`: how many of this scheduler's jobs use the resource.
+    - `largest`: the job that uses most.
+    - `most`: the amount that `largest` uses.
     """
 
     used: float

@@ -31,9 +31,10 @@ _ANY_QUEUE: Final = "*"  # stands for each queue without firm holds, so that the
 class HoldTable:
     """The holds of a session as arrays, with one entry for each hold and node.
 
-    `of_job` has the holds with nodes, by job key. `first_in` has each queue's first hold that all jobs respect, and
-    `admitted` is the first hold without nodes. `of_capability` has the holds that concern only a capability, by job
-    key; these appear nowhere else.
+    - `of_job`: the holds that have nodes, by job key.
+    - `first_in`: by queue name, the first hold that jobs of every priority must respect.
+    - `admitted`: the first hold that has no nodes.
+    - `of_capability`: the holds that only use up a queue's capability, by job key. No other attribute includes them.
     """
 
     def __init__(self, holds: list[Hold], width: int) -> None:
@@ -82,8 +83,8 @@ class HoldTable:
 class Withheld:
     """Collects the holds of the last session: idle resources that are kept for particular jobs.
 
-    They are computed when first read, and dropped when the node table's layout changes. `unbound` has the tasks that
-    occupy a node in the cluster state only to hold its resources.
+    The holds are computed when first read, and dropped when the node table's layout changes. `unbound` has the tasks
+    that are put on a node in the cluster state only to hold resources there.
     """
 
     def __init__(self, cluster_state: ClusterState) -> None:
@@ -98,7 +99,8 @@ class Withheld:
     def begin(self) -> None:
         """Start collecting a session's holds.
 
-        The old holds stay until `publish`, because an API question may open a session only to read job orders.
+        The old holds stay valid until `publish`. A session that only answers an API question about job order never
+        calls `publish`.
         """
         self._reported = []
 
@@ -133,5 +135,7 @@ class Withheld:
         return unused
 
     def available(self, unused: FloatArray) -> FloatArray:
-        """Return the part of the result of `unused()` that is not withheld."""
+        """Subtract the withheld amounts from `unused`, which is the result of the method `unused`, and return
+        the rest.
+        """
         return self.table().without(unused, (-inf, _NO_JOB, inf, ""))

@@ -46,7 +46,7 @@ class Domains:
         return "; ".join(known.flaws)
 
     def delete(self, name: str, uid: str) -> None:
-        """Drop a HyperNode, unless a newer one has its name."""
+        """Drop a deleted HyperNode. A newer HyperNode with the same name but another uid is kept."""
         known = self.hypernodes.get(name)
         if known is not None and (not uid or known.obj.metadata.uid == uid):
             del self.hypernodes[name]

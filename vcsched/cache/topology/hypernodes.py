@@ -1,7 +1,10 @@
 """Builds topology domains from HyperNode objects (spec 07 §3).
 
-An error affects only the HyperNodes that have it. A member that is missing or cannot be read is left out. A HyperNode
-that two others list belongs to the first by name. HyperNodes that form a cycle are left out.
+An error in one HyperNode does not affect the others:
+
+- A missing or invalid member is left out.
+- A HyperNode with two parents belongs to the parent whose name sorts first.
+- HyperNodes that form a cycle are left out.
 """
 
 from collections.abc import Callable, Mapping

@@ -10,9 +10,10 @@ if TYPE_CHECKING:
 
 
 def label_tree(levels: tuple[str, ...], nodes: Collection[Node], n: int) -> DomainTree:
-    """Return the tree of these label keys, the widest first. The narrowest is tier 1.
+    """Build the tree of domains from node labels. `levels` has the label keys, from the widest level to the narrowest.
 
-    The levels nest, so equal rack names in two blocks are two racks. A node that lacks a label skips that level.
+    The narrowest level is tier 1. The levels nest, so equal rack names in two blocks are two racks. A node that lacks a
+    label skips that level.
     """
     by_path: dict[str, Domain] = {}
     by_values: dict[tuple[str | None, ...], list[int]] = {}

@@ -1,12 +1,13 @@
 """Bind intents: how schedulers with NodeShards keep each other from overfilling a node.
 
-Before a pod is bound, its uid is added to an annotation of the node, by a write with the node's resourceVersion. The
-write fails if another scheduler has added pods that we did not know of when we chose the node; the gang is then placed
-again. A scheduler places nothing on a node with intents of others whose pods it has not yet seen bound. So every
-placement takes all earlier ones into account, however far a watch lags behind.
+Before a pod is bound, its uid is added to an annotation of the node. This entry is the *intent*. The write includes the
+node's resourceVersion. It fails if another scheduler has added intents since we chose the node, and the gang is then
+placed again.
 
-The owner of a node writes intents too, or a borrower could not know of its binds. Intents expire by the wall clock, in
-case their writer has crashed.
+A scheduler skips a node until it has seen the binds for all intents of other schedulers there. So every placement takes
+all earlier ones into account, however far a watch lags behind. The scheduler that owns a node writes intents too, so
+that a scheduler which borrows the node knows of the owner's binds. Intents expire by the wall clock, in case their
+writer has crashed.
 """
 
 from collections.abc import Callable
@@ -44,7 +45,7 @@ def _decoded(text: str) -> Intents:
 class _Held:
     """A bind that waits until the intents of its whole gang are written.
 
-    `known` has the uids in the intents that other schedulers had on the node when the pod was placed.
+    `known` has the pod uids that other schedulers had announced on the node when this pod was placed.
     """
 
     def __init__(self, task: Task, node: Node, message: Bind, known: set[str]) -> None:
@@ -57,10 +58,11 @@ class _Held:
 
 
 class BindIntents:
-    """Holds binds until they are announced in an annotation of their node, where other schedulers see them.
+    """Delays each bind until an intent in the node's annotation has announced the bind to other schedulers.
 
-    The callback `release(task, node, message)` lets a bind proceed, and `refuse(task, message, wrote)` cancels it.
-    `contended` has, by node, the intents of other schedulers whose pods have not been seen bound, with their expiry.
+    - `release(task, node, message)`: the callback that lets a bind proceed.
+    - `refuse(task, message, wrote)`: the callback that cancels a bind.
+    - `contended`: by node, the intents of other schedulers whose binds have not been seen yet, each with its expiry.
     """
 
     def __init__(

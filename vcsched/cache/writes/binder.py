@@ -1,12 +1,12 @@
-"""The binder: committed placements become Bind messages, and their results become task statuses.
+"""The binder: turns committed placements into Bind messages, and their results into task statuses.
 
-If a pod or its gang lacks volumes or devices, the message waits for them (`held_binds`).
+If a pod or its gang still lacks volumes or devices, the message waits (`held_binds`). A bound task has the assumed
+status Binding until the watch shows the pod on its node.
 
-A bound task has the assumed status Binding until the watch shows the pod on its node. If a bind fails for good, the
-task gets the status that its pod shows (usually Pending), and the reason is written on the pod (spec 02 §14). Other
-pods of the gang may be bound already. Such a gang is marked as partially bound and completed before other jobs start,
-because the resources that it holds are of no use until then. This also applies to gangs that an earlier scheduler left
-partially bound.
+If a bind fails for good, the task gets the status that its pod shows, usually Pending. The reason is written on the pod
+(spec 02 §14). Other pods of the gang may be bound already, and their resources are useless until the gang is complete.
+So the gang is marked as partially bound, and is completed before other jobs start. The same applies to gangs that an
+earlier scheduler left partially bound.
 """
 
 import logging
@@ -48,10 +48,11 @@ _NAMESPACE_ENDS = "because it is being terminated"
 
 
 class Binder:
-    """Sends binds; `sent` and `failed` count them since start.
+    """Sends binds.
 
-    `refusing` has the nodes to which binds are refused. `times` has, for each successful bind, how long it took and how
-    old the pod was then, for the metrics.
+    - `sent`, `failed`: the numbers of binds since the scheduler started.
+    - `refusing`: the nodes to which the API server refuses binds.
+    - `times`: for the metrics, the duration of each successful bind and the age of its pod.
     """
 
     def __init__(
@@ -206,7 +207,10 @@ class Binder:
             self.stalled.add(job, task, failure.is_stalled, self._steady(), self.held_binds.timeout_s)
 
     def _tell(self, task: Task, why: Why, text: str, *, is_first: bool) -> None:
-        """Back off a job after a failed bind, and report the reason on job and pod. `text` is in Volcano's wording."""
+        """After a failed bind, delay the job's next attempt, and report the reason on the job and the pod.
+
+        `text` is the reason in Volcano's wording.
+        """
         job = task.job
         if job is not None:
             self._back_off(job)

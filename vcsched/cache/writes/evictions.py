@@ -1,9 +1,11 @@
-"""Records of evictions, of refused evictions, and of which jobs reclaimed resources from which queues (spec 02 §15,
-docs/design.md#writes).
+"""Records evictions, refused evictions, and which jobs reclaimed resources from which queues.
 
-If the API server refuses an eviction (a webhook, a missing right, an overloaded server), it is tried again at once,
-then after 2, 4, … seconds, at most a minute. Until then the pod is not chosen as a victim. All of this is kept in
-memory only and the oldest entries are dropped first, which costs one more attempt at worst.
+The API server may refuse an eviction, for example because of a webhook, a missing permission or overload. The first
+retry is allowed at once, and later ones after 2, 4, … seconds, at most a minute. During such a pause the pod is not
+chosen as a victim.
+
+The records are kept only in memory, and the oldest are dropped first. A lost record costs one more attempt at worst.
+Spec 02 §15, docs/design.md#writes.
 """
 
 from collections import OrderedDict, deque
@@ -110,10 +112,11 @@ class EvictionLedger:
     # ------------------------------------------------------------------ pauses against reclaiming back
 
     def won(self, winner: Job, loser: Job | None, queue: str, now: float) -> None:
-        """Record that `winner` took resources from `loser`, a job in `queue`.
+        """Record that the job `winner` reclaimed resources from the job `loser`, which is in `queue`.
 
-        That queue may then not reclaim from the winner for a while, nor may the queues that had to leave the loser
-        alone. If the winner's queue takes back resources that it lost earlier, the pause doubles.
+        For a while, `queue` may then not reclaim from `winner`. Any queue that was barred from reclaiming from `loser`
+        is barred from `winner` too. The pause doubles if the winner's queue has just taken back resources that it lost
+        earlier.
         """
         before = self._won.get(_origin(loser), {}) if loser is not None else {}
         pause = _TRUCE.after(
@@ -128,7 +131,7 @@ class EvictionLedger:
         _forget_oldest(self._won)
 
     def truce(self, job: Job, queue: str) -> Pause | None:
-        """Return the pause during which a queue must not reclaim from a job that took its resources, or None."""
+        """Return the pause during which `queue` must not reclaim from `job`, or None. `won` starts such pauses."""
         won = self._won.get(_origin(job)) if self._won else None
         return won.get(queue) if won else None
 

@@ -1,13 +1,13 @@
-"""The evictor: committed evictions become Evict messages (spec 02 §15).
+"""The evictor: turns committed evictions into Evict messages (spec 02 §15).
 
-The pod gets its conditions and event and is deleted under its UID; its PodGroup, or else its owner, gets an event
-when that is done. The
-task has the assumed status Releasing until the pod's deletion is seen or the eviction has failed for good. In the
-latter case it gets the status that its pod shows, the conditions are removed, and it is not tried again for a while
-(`evictions`).
+The pod gets conditions and an event, and is deleted by its UID. Afterwards the pod's PodGroup, or else its owner, gets
+an event too. The task has the assumed status Releasing until the watch shows the deletion.
 
-Every eviction and force deletion of the scheduler leaves through this class, which sends none while evictions are
-paused (`model.eviction_pause`). A feature that ends pods therefore commits a statement, or calls `force_delete`.
+If the eviction fails for good, the task gets the status that its pod shows, and the conditions are removed. The
+eviction is not tried again for a while (see `evictions`).
+
+All evictions and force deletions of the scheduler go through this class, which sends none while evictions are paused
+(`model.eviction_pause`). So a feature that ends pods must commit a statement, or call `force_delete`.
 """
 
 import logging
@@ -103,8 +103,11 @@ class Evictor:
             self.sent += 1
 
     def evict(self, task: Task, reason: str, beneficiary: str = "", lost: str = "") -> None:
-        """Send the eviction of a task, which is Releasing in the cluster state already. `lost` is the work that its job
-        loses, such as `3.0 GPU-hours`."""
+        """Send the eviction of a task. The task must already have the status Releasing.
+
+        `beneficiary` is the key of the job for which the task is evicted. `lost` describes the work that the victim's
+        job loses, such as `3.0 GPU-hours`.
+        """
         assert not self.pause, "Statement.commit undoes evictions during a pause"
         winner = self._cluster_state.jobs.get(beneficiary)
         whom = _for_whom(task, winner) + (f"; the evicted job loses {lost} of work" if lost else "")
@@ -155,7 +158,10 @@ class Evictor:
         return list(self.unanswered.values())
 
     def _limited_grace_s(self, task: Task, winner: Job | None) -> int | None:
-        """Return the shorter grace period of a pod that is evicted for another queue, or None if it keeps its own."""
+        """Return the shortened grace period for a pod that is evicted for a job of another queue, in seconds.
+
+        Return None if the pod's own grace period applies.
+        """
         if task.job is None or winner is None or winner.queue is task.job.queue:
             return None
         most_s = max(protection_limit_s(task.job.queue, self._cluster_state.queues), float(DEFAULT_GRACE_S))
@@ -201,13 +207,19 @@ class Evictor:
                     self._status_writer.clear_nomination(waiting)
 
     def _readiness(self, task: Task) -> PodCondition | None:
-        """Return a pod's Ready condition as its kubelet wrote it, even if a refused eviction has overwritten it."""
+        """Return a pod's Ready condition as the kubelet wrote it.
+
+        If a refused eviction has overwritten the condition, return the saved earlier version.
+        """
         shown = next((c for c in task.pod.status.conditions if c.type == POD_READY), None)
         known = self.ledger.refusals.get(task.uid)
         return known.was_ready if known is not None and shown is not None and shown.reason == REASON_EVICT else shown
 
     def _take_back(self, task: Task, was_ready: PodCondition | None) -> None:
-        """Restore the condition Ready of a pod that keeps running, since services leave out pods that are not ready."""
+        """Restore a pod's conditions after its eviction was refused.
+
+        Ready must be restored, because Services send no traffic to a pod that is not ready.
+        """
         conditions = [Condition(DISRUPTION_TARGET, "False", REASON_PREEMPTION, "the eviction was refused")]
         if was_ready is not None:
             conditions.append(Condition(POD_READY, was_ready.status, was_ready.reason, was_ready.message))
@@ -225,7 +237,7 @@ class Evictor:
 def _for_whom(task: Task, winner: Job | None) -> str:
     """Return the part of an eviction message that names the preemptor.
 
-    For another namespace, only its queue is named.
+    If the preemptor is in another namespace than the victim, only the preemptor's queue is named.
     """
     if winner is None:
         return ""

@@ -17,8 +17,9 @@ RETRY_S: Final = 10.0
 class GateRemovals:
     """Removes queue allocation gates from pods, at most `at_a_time` at once.
 
-    `requested` has the uids of pods whose gate is being removed, until `forget`; each is patched once. `failed` has, by
-    uid, when a removal may be tried again and why it failed.
+    - `requested`: the uids of the pods whose gate is being removed. A uid stays until `forget`, so that each pod is
+      patched only once.
+    - `failed`: by uid, when a failed removal may be tried again, and why it failed.
     """
 
     def __init__(self, outbox: Outbox, accounting: Accounting, at_a_time: int, steady: Callable[[], float]) -> None:

@@ -1,8 +1,8 @@
 """Binds that wait for work at the API server, such as the provisioning of volumes or the allocation of devices.
 
-That work is done between sessions, so a pod whose storage takes a minute delays no other. No pod of a gang is bound
-before its minimum can be. If the minimum cannot be bound, all pods become pending again, with the reason (spec 06
-§2.15, "PreBind"; spec 02 §14).
+That work is done between sessions, so a pod whose storage takes a minute delays no other job. No pod of a gang is bound
+until the gang's whole minimum can be bound. If that turns out to be impossible, all pods of the gang become pending
+again, with the reason (spec 06 §2.15, "PreBind"; spec 02 §14).
 """
 
 from collections.abc import Callable, Iterable
@@ -41,9 +41,10 @@ class HeldBind:
 class HeldBinds:
     """Holds the binds of a gang until the pre-bind steps, such as volume provisioning, are done for its minimum.
 
-    The callback `failed(task, failure)` cancels a bind; `failure` is None if only other pods of the gang failed. If
-    `are_checked` is set, a waiting pod is nominated to its node, and its bind is cancelled if the node stops being
-    suitable.
+    - `failed(task, failure)`: the callback that cancels a bind. `failure` is None if only other pods of the gang
+      failed.
+    - `are_checked`: if set, each waiting pod is nominated to its node. The bind is cancelled if the node stops being
+      suitable.
     """
 
     def __init__(
@@ -72,7 +73,7 @@ class HeldBinds:
         return bool(self._held)
 
     def takes(self, task: Task) -> bool:
-        """Return whether a pod's bind has to wait for a step, or for its gang."""
+        """Return whether a pod's bind must be held, because a pre-bind step has work for the pod or for its gang."""
         if task.job_key in self._held:
             return True
         for step in self.steps:  # noqa: SIM110 (asked for every bind: a loop costs half of any())
@@ -120,12 +121,14 @@ class HeldBinds:
             step.begin(task, node)
 
     def moved(self, task: Task) -> None:
-        """Note that the state of a step may have changed for a pod."""
+        """Note that a pre-bind step may have a new state for this pod."""
         if task.job_key in self._held:
             self._moved.add(task.job_key)
 
     def answered(self, task: Task, failure: PreBindFailure | None) -> None:
-        """Note the result of a step's write for a pod. A failure takes its bind back at once, if that is held."""
+        """Note the result of a write that a pre-bind step sent for a pod. On a `failure`, cancel the pod's held bind at
+        once.
+        """
         held = self._held.get(task.job_key, {}).get(task.uid)
         if held is not None:
             self._moved.add(task.job_key)
@@ -248,7 +251,10 @@ class HeldBinds:
 
 
 def _is_whole(job: Job, without: list[Task] | tuple[Task, ...]) -> bool:
-    """Return whether a gang has its minimum without the tasks in `without`. Every task that holds resources counts."""
+    """Return whether a gang would still have its minimums if it lost the tasks in `without`.
+
+    Every other task that holds resources counts.
+    """
     if readiness.counted(job.counts) - len(without) < job.min_available:
         return False
     if job.role_minimum and job.roles_enforced:

@@ -1,9 +1,13 @@
 """Node locks: the pods with shared devices are bound to a node one after another (spec 07 §6.6).
 
-A device plugin cannot tell which pod the kubelet is asking for, so only one may await it. A bind either takes an
-annotation of its node, which the plugin removes when it has served the pod, or waits until the kubelet has admitted
-the earlier pods. This happens between sessions, when the gang has its nodes and cards for good. A lock is also released
-here when its bind fails, or its pod is admitted or gone.
+A device plugin cannot tell which pod the kubelet is asking about. So only one pod per node may be waiting for the
+device plugin. A bind ensures this in one of two ways:
+
+- It sets a lock annotation on the node. The device plugin removes the lock when it has served the pod. This module
+  removes the lock if the bind fails, or if the pod is admitted or gone.
+- It waits until the kubelet has admitted the earlier pods.
+
+Both happen between sessions, when the gang's nodes and cards are final.
 """
 
 from collections import deque
@@ -30,7 +34,9 @@ ADMISSION_S: Final = 60.0
 
 
 class LockedBind:
-    """A bind with the locks that it still needs, and the values of those that it has."""
+    """A bind that needs node locks. `keys` has the locks that it still needs, and `taken` the values of the locks it
+    holds.
+    """
 
     def __init__(self, task: Task, node: Node, message: Bind, keys: list[str], awaits_admissions: bool) -> None:
         self.task = task
@@ -72,7 +78,7 @@ class NodeLocks:
         self._last_us = 0
 
     def send(self, task: Task, node: Node, message: Bind) -> None:
-        """Send a bind, or queue it for its turn on its node."""
+        """Send a bind now, or queue it if it needs a node lock or must wait for earlier pods on its node."""
         keys = [key for kind in task.held for key in kind.locks(task)]
         awaits = any(kind.awaits_admissions(task) for kind in task.held)
         if self.clock is None or not (keys or awaits):
@@ -121,7 +127,7 @@ class NodeLocks:
             self._outbox.send(LockNode(self._outbox.number(self._locked, first), name, first.keys[0], first.value))
 
     def told(self, job_key: str) -> str:
-        """Return a message about a job's binds that wait for their turn on a node, or "" if there are none."""
+        """Return a message about a job's binds that wait for earlier pods on their nodes, or "" if there are none."""
         own = [bind for queue in self._waiting.values() for bind in queue if bind.task.job_key == job_key]
         text = f"{len(own)} pods have their nodes, and wait until earlier pods there have been given their cards"
         return f"{text}, as on node {own[0].node.name}" if own else ""
@@ -131,7 +137,10 @@ class NodeLocks:
         self._outbox.send(bind.message)
 
     def _has_unadmitted_pod(self, node: Node) -> bool:
-        """Return whether a pod with cards awaits the kubelet, also one that another scheduler has bound."""
+        """Return whether a node has a bound pod with cards that the kubelet has not admitted yet.
+
+        Pods that other schedulers have bound count too.
+        """
         return any(
             task.cards is not None
             and (task.uid in self._sent or task.pod.spec.node_name != "")
@@ -140,7 +149,7 @@ class NodeLocks:
         )
 
     def _time_out(self, queue: deque[LockedBind]) -> None:
-        """Take back the binds of a node if the first has waited too long. Its kubelet is probably down."""
+        """Cancel all binds that wait for one node, if the first has waited too long. The kubelet is probably down."""
         first = queue[0]
         if first.first_since is None:
             first.first_since = self._steady()

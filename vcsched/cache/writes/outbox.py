@@ -41,8 +41,9 @@ class Outbox:
             self.flush()
 
     def about(self, number: int) -> object:
-        """Return the subject that was registered for a write number, or its first item if it is a tuple; None if
-        unknown.
+        """Return the `about` that was registered with a write number; None for an unknown number.
+
+        If `about` is a tuple, return its first item.
         """
         about = self._waiting[number][1] if number in self._waiting else None
         return about[0] if isinstance(about, tuple) else about

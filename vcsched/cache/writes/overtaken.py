@@ -1,7 +1,8 @@
-"""Jobs whose freed resources were taken by a pod of another scheduler.
+"""Pauses the evictions for a job whose freed resources were taken by a pod of another scheduler.
 
-Other schedulers need not honour our nominations. Evicting again at once would clear node after node for them, so the
-job pauses its evictions, twice as long each time. It still starts wherever resources are free.
+Other schedulers need not honour our nominations. If the job evicted again at once, it would clear node after node for
+their pods. So the job stops evicting for a while, twice as long each time. The job can still start wherever resources
+are free.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -37,7 +38,10 @@ class OvertakenJobs:
             del self._freed_for[next(iter(self._freed_for))]
 
     def arrived(self, task: Task, steady: float) -> None:
-        """Note a pod that another scheduler has bound, and pause jobs whose nominated pods no longer fit there."""
+        """Note a pod that another scheduler has bound.
+
+        If a job's nominated pods no longer fit on that pod's node, pause the evictions for the job.
+        """
         node = task.node
         if node is None or node.name not in self._freed_for:
             return
@@ -59,7 +63,9 @@ class OvertakenJobs:
         return pause if pause is not None and pause.lasts(steady) else None
 
     def _is_short(self, node: Node, foreign: Task, nominated: list[Task]) -> bool:
-        """Return whether the nominated pods lack a resource on the node that the foreign pod takes."""
+        """Return whether the `nominated` pods no longer fit on a node, in some resource that the `foreign` pod
+        requests.
+        """
         state = self._cluster_state
         for column, amount in foreign.request.items:
             needed = sum([task.request.get(state.space.names[column]) for task in nominated])

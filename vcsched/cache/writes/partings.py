@@ -38,7 +38,9 @@ class Partings:
         self._followers: list[Follower] = []
 
     def send(self, job: Job | None, message: Evict) -> None:
-        """Send an eviction now, or in its turn if the job may be restarted by its controller."""
+        """Send an eviction now, unless the pod belongs to a vcjob. The evictions of a vcjob are queued for
+        `advance`.
+        """
         if job is not None and _has_controller(job):
             self._new.setdefault(job.key, []).append(message)
         else:

@@ -19,8 +19,9 @@ TIMED_OUT: Final = "timed out waiting for the condition"
 class PreBindFailure(NamedTuple):
     """Why a held bind is cancelled.
 
-    `subject` is what it waited for. `is_of_node` says that the same node would fail again. If `is_stalled` is set, the
-    job pauses while that function returns True for the pod.
+    - `subject`: what the bind waited for.
+    - `is_of_node`: whether another attempt on the same node would fail too.
+    - `is_stalled`: an optional function. The job is paused as long as this function returns True for the pod.
     """
 
     subject: str

@@ -1,8 +1,8 @@
-"""Nodes to which the API server refuses binds. They are skipped for a while, and for longer each time.
+"""Tracks the nodes to which the API server refuses binds. Such a node is skipped for a while, longer each time.
 
-An admission policy may refuse binds to some nodes. These stay empty and so score best, and every gang would lose pods
-to them. The cause may also lie with a job, so a node is skipped by the jobs that were refused on it, and by all others
-only once it has refused two jobs without accepting any pod.
+An admission policy may refuse binds to some nodes. These nodes stay empty and so score best, and every gang would lose
+pods to them. But the cause may also lie with the job. So at first only the refused job skips the node. All jobs skip
+the node once binds of two jobs were refused there, with no successful bind in between.
 """
 
 from dataclasses import dataclass, field
@@ -56,7 +56,7 @@ class RefusingNodes:
     def took(self, node: str, job: str) -> None:
         """Record a successful bind of a job's pod to a node.
 
-        This ends that job's pause and the node's general pause.
+        The job stops skipping the node. A pause that made all jobs skip the node ends too.
         """
         entry = self._nodes.get(node)
         if entry is None:
@@ -68,7 +68,9 @@ class RefusingNodes:
             del self._nodes[node]
 
     def passed_over(self, job: str, now: float) -> dict[str, float]:
-        """Return the nodes that a job must skip now, each with the monotonic time until which it must."""
+        """Return the nodes that a job must skip now. Each node name maps to the monotonic time at which the
+        pause ends.
+        """
         found: dict[str, float] = {}
         for name, entry in list(self._nodes.items()):
             until = max(entry.for_all.until, entry.by_job.get(job, NO_PAUSE).until)

@@ -1,7 +1,7 @@
-"""Pauses jobs whose volumes were not provisioned in time, so that they do not hold nodes again and again.
+"""Pauses jobs whose volumes were not provisioned in time, so that these jobs do not hold nodes again and again.
 
-Their claims keep the selected node, so the provisioner can still answer. The pause ends as soon as it has: the claims
-are bound or have lost that node. It also ends when the job gets other pods.
+The claims keep their selected node, so the provisioner can still answer. The pause ends when the provisioner answers,
+by binding the claims or by removing the selected node. The pause also ends when the job gets other pods.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -21,7 +21,7 @@ PAUSE_TIMEOUTS: Final = 6  # the pause is so many times the timeout: an hour by 
 
 
 class _Stall:
-    """The pods of a job that timed out, and how many pods the job had then."""
+    """The pods of one job whose volumes timed out (`tasks`), and how many pods the job had at that time (`pods`)."""
 
     def __init__(self, pods: int, is_stalled: Callable[[Task], bool]) -> None:
         self.pods = pods

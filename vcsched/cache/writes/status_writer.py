@@ -78,12 +78,16 @@ class StatusWriter:
         obstacle: str = "",
         event: str = "",
     ) -> bool:
-        """Write on a pod why it is pending, as the condition PodScheduled=False and an event. Return whether it was
-        new.
+        """Write on a pod why it is pending, as the condition PodScheduled=False and an event. Return whether this is
+        news.
 
-        The message is Volcano's `text` followed by our `sentence`; the event has the longer `event` instead, if given.
-        It is written only if the reason, `obstacle` or nominated node has changed or, without an `obstacle`, if the
-        message has. An empty `nominated` leaves an existing nomination in place.
+        - `text`, `sentence`: Volcano's text and our own sentence, which together form the message.
+        - `event`: a longer text that replaces `sentence` in the event, if given.
+        - `nominated`: the nominated node. "" leaves an existing nomination in place.
+        - `obstacle`: a key that identifies the cause.
+
+        Nothing is written unless `reason`, `obstacle` or the nominated node has changed. If `obstacle` is empty, a
+        changed message is written too.
         """
         said = task.marked or _said_by(task)
         stands = said.reason == reason and (not nominated or nominated == said.nominated)
@@ -158,10 +162,11 @@ class StatusWriter:
             )
 
     def _charge_written(self, task: Task, wrote: Wrote) -> None:
-        """Handle the result of writing the condition that names a pod's queue.
+        """Handle the result of writing the pod condition that names the pod's queue.
 
-        The pod's own condition is compared again from now on, so that it is restored if a node agent replaces the whole
-        status. After a transient failure, the next session sends it again.
+        From now on, the wanted queue is compared with the condition that the pod shows. So the condition is restored if
+        a node agent replaces the pod's whole status. After a transient failure, the next session sends the condition
+        again.
         """
         if wrote.status not in (403, 404, 422):
             task.queue_sent = None
@@ -169,10 +174,10 @@ class StatusWriter:
                 self._accounting.touch(task.job)
 
     def job_status(self, job: Job, status: scheduling.PodGroupStatus, said: tuple[PodGroupCondition, ...]) -> None:
-        """Write the whole status of a PodGroup. `said` has those of our conditions that the object does not show yet.
+        """Write the whole status of a PodGroup. `said` has the conditions that we have set and the PodGroup does not
+        show yet.
 
-        A newer status replaces one that has not been sent yet, so while binds are being sent each job has at most one
-        status waiting.
+        A newer status replaces an unsent one. So each job has at most one status waiting while binds are being sent.
         """
         assert job.obj is not None
         annotations = None
@@ -199,8 +204,8 @@ class StatusWriter:
     def _job_written(self, about: tuple[Job, str], wrote: Wrote) -> None:
         """Handle the result of a PodGroup status write.
 
-        The job's status is compared with the object again, unless the object shows what was written or the watch has
-        yet to deliver it.
+        The job is marked as changed, so that the next session checks its status again. That is skipped if the PodGroup
+        already shows the written status, or if the watch has yet to deliver the write.
         """
         job, version = about
         if job.status_write != wrote.no:
@@ -218,10 +223,11 @@ class StatusWriter:
         self._accounting.touch(job)
 
     def group_condition(self, derived: Derived, condition: Condition) -> None:
-        """Write a condition on the native Kubernetes PodGroups from which a job is derived, where it has changed.
+        """Write a condition on the native Kubernetes PodGroups from which a job is derived, unless they have it
+        already.
 
-        A condition that is True is never replaced. An empty type stands for the condition that says whether the group
-        was scheduled.
+        A condition that is True is never replaced. If `condition.type` is empty, use the type that means "scheduled" in
+        the PodGroup's API version.
         """
         for group in derived.groups:
             meta = group.metadata
@@ -236,7 +242,9 @@ class StatusWriter:
                 )
 
     def _group_written(self, about: tuple[Derived, str, str], wrote: Wrote) -> None:
-        """Handle the result of `group_condition`. After a transient failure, it is sent again when the job changes."""
+        """Handle the result of `group_condition`. After a transient failure, the condition is resent when the job
+        changes.
+        """
         derived, uid, kind = about
         if not wrote.ok and wrote.status not in (403, 404):
             derived.sent.pop((uid, kind), None)

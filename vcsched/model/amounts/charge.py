@@ -19,7 +19,9 @@ class Charge(NamedTuple):
         return self.least != self.most
 
     def times(self, fewest: int, greatest: int) -> Charge:
-        """Return the total charge of at least `fewest` and at most `greatest` copies of this charge."""
+        """Return the bounds for several copies of this charge. The number of copies is between `fewest` and
+        `greatest`.
+        """
         least = {name: amount * fewest for name, amount in self.least.items()}
         return Charge(least, {name: amount * greatest for name, amount in self.most.items()})
 
@@ -51,7 +53,7 @@ def all_of(charges: Iterable[Charge]) -> Charge:
 
 
 def one_of(charges: list[Charge]) -> Charge:
-    """Return the bounds that hold whichever of these charges applies."""
+    """Return the bounds for a pod that will be charged exactly one of `charges`, when it is not known which."""
     names = dict.fromkeys([name for charge in charges for name in charge.most])
     least = {name: min([charge.least.get(name, 0.0) for charge in charges]) for name in names}
     return Charge(least, {name: max([charge.most.get(name, 0.0) for charge in charges]) for name in names})

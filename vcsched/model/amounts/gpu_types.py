@@ -1,4 +1,4 @@
-"""The names of GPU types as resources: `nvidia.com/gpu:h100` is the part of `nvidia.com/gpu` that is of that type.
+"""The resource names of GPU types. For example, `nvidia.com/gpu:h100` counts the `nvidia.com/gpu` of type h100.
 
 Kubernetes allows no colon in a resource name, so no pod or node can have such a resource itself.
 """
@@ -24,12 +24,18 @@ def is_gpu(name: str) -> bool:
 
 
 def is_typed(name: str) -> bool:
-    """Return whether a resource is a part of another one, so that a sum or list of both would count GPUs twice."""
+    """Return whether a resource name includes a GPU type, as `nvidia.com/gpu:h100` does.
+
+    The same GPUs also count under the plain name, so a sum or list with both names would count them twice.
+    """
     return ":" in name
 
 
 def is_set_of_types(name: str) -> bool:
-    """Return whether a resource is the sum of several types. Only the scheduler uses those."""
+    """Return whether a resource name stands for several GPU types together, as `nvidia.com/gpu:a100|h100` does.
+
+    Such names are internal to the scheduler.
+    """
     return "|" in name
 
 

@@ -25,8 +25,9 @@ class Excess(NamedTuple):
 
 
 def excesses(asked: Mapping[str, float], taken: Callable[[str], float], limit: Callable[[str], float]) -> list[Excess]:
-    """Return the resources whose request exceeds what is left of the limit, in the order of `asked`. `taken` and
-    `limit` return the usage and the limit for a resource name.
+    """Return the resources of which `asked` requests more than is left under a limit, in the order of `asked`.
+
+    The callbacks `taken(name)` and `limit(name)` return a resource's usage and its limit.
     """
     found = []
     for name, amount in asked.items():

@@ -1,9 +1,9 @@
 """What a pod asks of a node, summed over its containers.
 
-Init containers run one after another before the others; sidecars (init containers that restart) run from their start
-to the end. The request of a pod is the most that it needs at any time. During a resize, what the kubelet reports
-counts if it is more than the spec. CSI volumes and DRA claims are not included, because they need other objects. Spec
-01 §2.2, spec 06 §3.3-3.4.
+A pod's request is the most that the pod needs at any one time. Init containers run one after another, before the
+regular containers. Sidecars (init containers that restart) run from their start until the pod ends. During a resize,
+the larger of the spec and the kubelet's report counts. CSI volumes and DRA claims are not included, because they depend
+on other objects. Spec 01 §2.2, spec 06 §3.3-3.4.
 """
 
 from collections.abc import Hashable, Iterable, Mapping
@@ -36,9 +36,9 @@ def pod_request(pod: Pod) -> Amounts:
 def nonzero_request(pod: Pod) -> tuple[float, float]:
     """Return a pod's cpu (milli) and memory (bytes) for the scorers, which assume a minimum for every container.
 
-    A container without a request for cpu counts 100m, one without a request for memory 200 MiB; an explicit 0 stays
-    0. With pod-level requests, that holds only for a resource which the pod does not request at all. Raises
-    `QuantityError`.
+    A container without a cpu request counts 100m, and one without a memory request counts 200 MiB. An explicit 0 stays
+    0. If the pod has pod-level requests, a default applies only to a resource that the pod does not request at all.
+    Raises `QuantityError`.
     """
     defaults = _SCORER_DEFAULTS
     if pod.spec.resources is not None and any(map(_is_pod_level, pod.spec.resources.requests)):
@@ -49,11 +49,13 @@ def nonzero_request(pod: Pod) -> tuple[float, float]:
 
 
 def asked_by(pod: Pod) -> Hashable:
-    """Return a cache key of all fields that `pod_request` and `nonzero_request` read. Pods of one template have equal
-    keys.
+    """Return a cache key for the results of `pod_request` and `nonzero_request`. Pods of one template have equal keys.
 
-    Return None if the result also depends on the pod's status: the kubelet reports other resources than a container
-    requests, or reports pod-level resources, or the status lists extra resources.
+    Return None if those results also depend on the pod's status. That is so in three cases:
+
+    - The kubelet reports other resources than a container requests.
+    - The kubelet reports pod-level resources.
+    - The status lists extra resources.
     """
     spec, status = pod.spec, pod.status
     if not (

@@ -1,11 +1,16 @@
 """Resources: which names count, in what unit, and how a resource list becomes amounts.
 
-Amounts are whole numbers kept as floats, each in the unit of its resource: thousandths of a cpu or a
-device, bytes of memory, ephemeral storage and huge pages, pods by the piece. The specification counts
-byte-like scalars in thousandths of a byte, which leaves the range where floats are exact; `scale` is the
-factor between the two, needed only where such an amount meets a number of the specification.
+Amounts are whole numbers that are stored as floats. The units are:
 
-A resource with amount 0 is not the same as an absent one: it must fit, even on a node that is overcommitted.
+- cpu and devices: thousandths;
+- memory, ephemeral storage and huge pages: bytes;
+- pods: one pod.
+
+The specification counts byte-like scalar resources in thousandths of a byte, and such numbers are too large to be exact
+as floats. `scale` returns the factor between the two units. It is needed only where an amount is combined with a number
+from the specification.
+
+An amount of 0 is not the same as an absent resource: the 0 must still fit, even on a node that is overcommitted.
 Arithmetic is in `algebra`. Spec 01 §1.1-1.3, §1.6, §15 no. 4.
 """
 

@@ -1,4 +1,4 @@
-"""The resource columns that count GPUs by type, and which column is compared with a queue's share for a job."""
+"""The resource columns that count GPUs by type. Also chooses the columns by which a job is compared with a share."""
 
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -14,8 +14,10 @@ if TYPE_CHECKING:
 
 
 class TypeColumn(NamedTuple):
-    """Describes a column that counts only some GPU types of a resource. `base` is the column of the whole resource, and
-    `members` are the columns of the single types that are included.
+    """Describes a column that counts only some types of a GPU resource.
+
+    - `base`: the column of the whole resource.
+    - `members`: the column of each single type that is included.
     """
 
     base: int
@@ -25,9 +27,11 @@ class TypeColumn(NamedTuple):
 class TypeColumns:
     """An index of the resource columns that count GPUs by type.
 
-    `typed` describes the column of each type, and of each set of types to which pods are confined. `of_base` maps the
-    column of a resource to the columns of its single types. Both are empty if the cluster has only one type and no
-    queue names that type.
+    - `typed`: describes each such column. A column counts either one type, or a set of types to which some pods are
+      restricted.
+    - `of_base`: maps the column of a whole resource, such as `nvidia.com/gpu`, to the columns of its single types.
+
+    Both are empty if the cluster has only one GPU type and no queue names that type.
     """
 
     def __init__(self, space: Space, names: Sequence[str] = ()) -> None:
@@ -46,12 +50,17 @@ class TypeColumns:
         return self.typed[column].base if column in self.typed else column
 
     def members(self, column: int) -> frozenset[int]:
-        """Return the single types that a column counts."""
+        """Return the columns of the single GPU types that `column` includes."""
         return self.typed[column].members if column in self.typed else self.of_base.get(column, frozenset())
 
     def narrowed(self, wanted: dict[int, float], share: Sequence[float] | None = None) -> dict[int, float]:
-        """Return amounts in which each GPU counts once, in the column with the fewest types. If a queue's `share` is
-        given and has no type of a resource, the GPU counts in the resource's own column."""
+        """Return the amounts `wanted`, by column, without the columns that only repeat GPUs of a narrower column.
+
+        For example, 2 of `nvidia.com/gpu` and 2 of `nvidia.com/gpu:h100` become just 2 of `nvidia.com/gpu:h100`.
+
+        `share` is a queue's share. If it is given and names no GPU type of a resource, the plain column is kept
+        instead.
+        """
         if not self.typed:
             return wanted
         found: dict[int, float] = {}
@@ -68,8 +77,10 @@ class TypeColumns:
         return any(share[column] > 0 for column in self.members(base))
 
     def main(self, wanted: dict[int, float]) -> dict[int, float]:
-        """Return the amounts that are compared with a queue's share for a job: its GPUs, or else its other devices, or
-        else all its resources. The CPUs of a GPU job are left out, because they come with the node.
+        """Return those of a job's `wanted` amounts that are compared with its queue's share.
+
+        These are the job's GPUs. For a job without GPUs they are its other devices, and for a job without devices all
+        its resources. The CPUs of a GPU job are left out, because they come with the node.
         """
         names = self._space.names
         devices = {column: amount for column, amount in wanted.items() if "/" in names[column]}
@@ -78,16 +89,19 @@ class TypeColumns:
         return self.narrowed({column: n for column, n in devices.items() if is_gpu(names[column])}) or devices
 
     def with_sums(self, amounts: FloatArray) -> FloatArray:
-        """Return amounts (float64[C, rows]) in which each column is at least the sum of its types."""
+        """Return a copy of `amounts` (float64[C, rows]) in which each GPU column is at least the sum of the types it
+        includes.
+        """
         summed = amounts.copy()
         for column in (*self.typed, *self.of_base):
             summed[column] = np.maximum(amounts[column], amounts[list(self.members(column))].sum(axis=0))
         return summed
 
     def within_limits(self, requested: FloatArray, most: FloatArray, total: FloatArray) -> FloatArray:
-        """Return requests (float64[C, rows]), capped by the limits that `most` sets on related columns. A limit on a
-        resource also bounds each of its GPU types, and the limits on the types bound their sum. `total` is the
-        cluster's size.
+        """Return `requested` (float64[C, rows]), lowered where a limit on a related GPU column restricts it.
+
+        `most` has the limits, and `total` the cluster's size. A limit on a GPU resource also caps each of its types.
+        The limits on the types together cap the whole resource.
         """
         cut = requested.copy()
         for column in (*self.typed, *self.of_base):

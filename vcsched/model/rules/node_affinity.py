@@ -48,8 +48,8 @@ class Term(NamedTuple):
 class NodeRule(NamedTuple):
     """The node selector and node affinity of a pod.
 
-    `terms` is None if there is no required affinity; an empty tuple matches no node. `pinned` are the only node names
-    the required terms can match, None where they do not name any.
+    - `terms`: the required affinity terms, or None without a required affinity. An empty tuple matches no node.
+    - `pinned`: the only node names that the required terms can match; None if the terms do not restrict the name.
     """
 
     selector: tuple[Requirement, ...]
@@ -70,7 +70,7 @@ class NodeRule(NamedTuple):
 
     @property
     def is_contradictory(self) -> bool:
-        """Whether every term names a node and none can be met: `pod affinity terms conflict`."""
+        """Whether each term restricts the node's name, but no name can meet any term: `pod affinity terms conflict`."""
         return self.pinned is not None and not self.pinned
 
     @property
@@ -149,8 +149,10 @@ def problem(term: NodeSelectorTerm) -> str:
 
 
 def readers(nodes: Any, rows: Any = None) -> tuple[Reader, Reader]:
-    """Return the `label` and `name` callbacks that `evaluate` takes. They read the `Nodes` given to a filter, or the
-    given `rows` of the cluster state.
+    """Return the callbacks `label` and `name` for `evaluate`.
+
+    `nodes` is either the `Nodes` that a filter gets, or the cluster state. For the cluster state, pass the `rows` to
+    read.
     """
 
     def accepted(column: Any, part: Requirement) -> Any:
@@ -160,10 +162,13 @@ def readers(nodes: Any, rows: Any = None) -> tuple[Reader, Reader]:
 
 
 def evaluate(rule: NodeRule, everything: Any, label: Reader, name: Reader) -> Any:
-    """Return a mask of the nodes that a rule matches. For a single node, plain booleans can serve as masks.
+    """Return a mask of the nodes that a rule matches.
 
-    `everything` is a mask that is true for each node asked; `label` and `name` give the mask of the nodes
-    whose label or name a requirement accepts. Masks are combined with `&` and `|`.
+    - `everything`: a mask that is true for all nodes to check.
+    - `label(requirement)`: returns the mask of the nodes whose label meets the requirement.
+    - `name(requirement)`: returns the mask of the nodes whose name meets the requirement.
+
+    Masks are combined with `&` and `|`, so plain booleans can serve as masks for a single node.
     """
     fits = everything
     for part in rule.selector:

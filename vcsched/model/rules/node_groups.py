@@ -22,10 +22,12 @@ _NO_GROUPS = NodeGroupAffinity()
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Rule:
-    """A queue's node group affinity, as the filter and the score use it. Queues with the same affinity and no limits
-    share one instance.
+    """A queue's node group affinity, as the filter and the score use it.
 
-    `limited` is the name of the queue if it has limits. A queue that `is_invalid` gets no node.
+    Queues with the same affinity share one instance, unless they have limits per node group.
+
+    - `limited`: the queue's name if the queue has such limits; otherwise "".
+    - `is_invalid`: if set, the queue's pods get no node.
     """
 
     wanted: NodeGroupAffinity
@@ -39,7 +41,10 @@ class Rule:
         return {*self.wanted.required, *self.wanted.preferred, *self.avoided.required, *self.avoided.preferred}
 
     def allows(self, group: str) -> bool:
-        """Return whether pods may run in a group. One that is merely not preferred is allowed, and scores lowest."""
+        """Return whether pods may run in a node group.
+
+        A group that the queue only prefers to avoid is allowed, and gets the lowest score.
+        """
         if group in self.avoided.preferred:
             return True
         return group not in self.avoided.required and (group in self.wanted.required or group in self.wanted.preferred)

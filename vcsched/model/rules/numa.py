@@ -1,10 +1,8 @@
 """NUMA: which CPUs a pod gets on a node whose kubelet pins CPUs and aligns them with NUMA nodes (spec 07 §1.6-1.7).
 
-The kubelet chooses for itself when the pod starts, and a pod for which it finds no CPUs that suit its policy fails.
-This module repeats the kubelet's choice, so that pods go only where they will be admitted, and so that the remaining
-NUMA nodes stay whole for the next pod.
-
-A set of CPUs is a number with one bit a CPU.
+The kubelet makes its own choice when the pod starts. The pod fails if no CPUs suit the kubelet's policy. This module
+predicts the kubelet's choice. So pods go only where they will be admitted, and the remaining NUMA nodes stay whole for
+the next pod. A set of CPUs is stored as an integer with one bit for each CPU.
 """
 
 from collections import Counter
@@ -45,7 +43,11 @@ class Layout:
         return sum(1 for numa in self.numa if numa & cpus)
 
     def localities(self, *, with_sockets: bool) -> list[tuple[list[int], int]]:
-        """Return the NUMA ids and the CPUs of each NUMA node, and then of each socket."""
+        """Return the groups of CPUs that are close together, as (ids of the NUMA nodes in the group, CPU set) pairs.
+
+        The list starts with one group for each NUMA node. With `with_sockets`, one group for each socket follows.
+        Duplicate groups are left out.
+        """
         nodes = list(zip(self.ids, self.numa, strict=True))
         sets = (*self.numa, *self._sockets) if with_sockets else self.numa
         return [([number for number, numa in nodes if numa & cpus], cpus) for cpus in dict.fromkeys(sets)]
@@ -139,12 +141,15 @@ def give(
     spare: bool = False,
     ending: Container[str] = (),
 ) -> Given:
-    """Assign CPUs to containers as a kubelet with this topology policy would. Each container is a pair of name and
-    number of CPUs. With `spare` and the best-effort policy, a container for which too few CPUs are free is skipped, and
-    the pod is not refused.
+    """Assign CPUs to containers as a kubelet with this topology policy would.
 
-    The CPUs of the init containers named in `ending` can be used again by later containers, which must then span their
-    NUMA nodes. The pod keeps those that are not used again, too.
+    - `containers`: (name, number of CPUs) pairs.
+    - `spare`: under the best-effort policy, skip a container for which too few CPUs are free, and do not refuse the
+      pod.
+    - `ending`: the names of the init containers that end before the later containers start.
+
+    A later container can reuse the CPUs of the `ending` containers, but must then include their NUMA nodes. The pod
+    keeps those CPUs even if no container reuses them.
     """
     given = reusable = 0
     for name, count in containers:
@@ -162,7 +167,9 @@ def give(
 
 
 def _spanning(layout: Layout, free: int, count: int, reusable: int) -> Sequence[int] | None:
-    """Return the fewest NUMA nodes that have so many free CPUs and contain all of `reusable`, or None."""
+    """Return the fewest NUMA nodes that have `count` free CPUs and contain all CPUs in `reusable`; None if there are
+    none.
+    """
     nodes = [numa for numa in layout.numa if numa & reusable]
     count -= (free & _union(nodes)).bit_count()
     if count <= 0:
@@ -172,7 +179,7 @@ def _spanning(layout: Layout, free: int, count: int, reusable: int) -> Sequence[
 
 
 def _most(layout: Layout, policy: str, count: int) -> int:
-    """Return how many NUMA nodes the CPUs of a container may be in."""
+    """Return how many NUMA nodes a container's `count` CPUs may be spread over under a topology policy."""
     if policy == SINGLE:
         return 1
     return layout.least(count) if policy == RESTRICTED else len(layout.numa)

@@ -1,9 +1,7 @@
-"""Pinned CPUs: what a pod wants of NUMA nodes, and the annotations that record which it gets (spec 07 §1.4-1.6).
+"""Pinned CPUs: what a pod needs of NUMA nodes, and the annotations that record its CPUs (spec 07 §1.4-1.6).
 
-A pod may name a topology policy, and needs CPUs for the containers whose CPUs the kubelet will pin.
-
-Only Guaranteed pods get CPUs of their own, and of their containers only those that ask for whole ones. A pod with
-pod-level resources gets none.
+A pod may name a topology policy. The kubelet pins CPUs only in Guaranteed pods, and only for the containers that
+request whole CPUs. A pod with pod-level resources gets no pinned CPUs.
 """
 
 import json
@@ -27,9 +25,10 @@ Containers = tuple[tuple[str, int], ...]
 class Wanted:
     """The NUMA policy and the pinned CPUs that a pod needs. Equal needs share one instance, for fast lookups.
 
-    `policy` is "" if the pod names none, so that its node's policy applies. `containers` and `inits` are pairs of
-    container name and number of CPUs; the kubelet serves the init containers first. `ending` names the init containers
-    that are not sidecars.
+    - `policy`: the pod's topology policy. If it is "", the node's policy applies.
+    - `containers`: (name, number of CPUs) for the regular containers.
+    - `inits`: the same for the init containers, which the kubelet serves first.
+    - `ending`: the names of the init containers that are not sidecars.
     """
 
     __slots__ = ("__weakref__", "containers", "ending", "inits", "policy")

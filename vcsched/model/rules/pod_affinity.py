@@ -55,7 +55,9 @@ class PodAffinityRule:
 
     @cached_property
     def together(self) -> Selector:
-        """The pods that match all required affinity terms; only these count for each of the terms."""
+        """A selector for the pods that match all required affinity terms. A pod that matches only some counts for no
+        term.
+        """
         return conjunction(term.selector for term in self.affinity)
 
     def matches_itself(self, namespace: str, labels: Labels) -> bool:

@@ -42,9 +42,9 @@ def read(quantities: Mapping[str, Quantity]) -> Amounts:
 
 
 def charged_as(name: str) -> str:
-    """Return the key of `pod_usage` that a ResourceQuota entry limits, or "" if the entry does not apply to pods.
+    """Return the key of `pod_usage` that the ResourceQuota entry `name` limits; "" if the entry does not apply to pods.
 
-    `cpu` means `requests.cpu`. Extended resources can be limited only with that prefix.
+    For example, `cpu` gives `requests.cpu`. An entry for an extended resource must already have the prefix `requests.`.
     """
     if name in _NATIVE or name.startswith(HUGEPAGES_PREFIX):
         return _REQUESTS + name
@@ -56,7 +56,10 @@ def charged_as(name: str) -> str:
 
 
 def minimum_usage(listed: Mapping[str, Quantity], pods: int) -> Amounts:
-    """Return what a gang of `pods` pods with these `minResources` is charged, under the names of `pod_usage`."""
+    """Return what a gang is charged against quotas, with the same keys as `pod_usage`.
+
+    `listed` is the gang's `minResources`, and `pods` its number of pods.
+    """
     usage = {PODS: Fraction(pods), POD_OBJECTS: Fraction(pods)}
     for name, amount in read(listed).items():
         key = charged_as(name) or _REQUESTS + name
@@ -126,8 +129,9 @@ def selects_by_class(quota: ResourceQuota) -> bool:
 
 
 def of_template(quotas: Iterable[ResourceQuota], spec: PodSpec) -> dict[str, ResourceQuota]:
-    """Return, by name, the quotas that are certain to apply to a future pod, even if admission gives the pod a default
-    priority class.
+    """Return, by name, the quotas that are certain to apply to a future pod with this spec.
+
+    If the spec names no priority class, the class counts as unknown, because admission may add a default one.
     """
     traits = traits_of(spec)._replace(priority_class=spec.priority_class_name or None)
     return {each.metadata.name: each for each in quotas if applies(each, traits)}
@@ -139,8 +143,10 @@ def shortfall(
     times: int = 1,
     promised: Mapping[str, Amounts] | None = None,
 ) -> str:
-    """Say which quota has too little left for the API server to create `times` copies of these pods; "" if none.
-    `promised` has further usage by name of the quota."""
+    """Return a message if a quota has too little left to create `times` copies of the pods in `specs`; otherwise "".
+
+    `promised` has further amounts that count as used, by quota name.
+    """
     for name, entry, asked, hard in _charges(quotas, specs):
         if times * asked > hard:
             return _allows_only(name, quotas[name], entry)
@@ -160,8 +166,8 @@ def shortfall_amounts(quotas: Mapping[str, ResourceQuota], spec: PodSpec) -> str
 
 
 def too_small(quotas: Mapping[str, ResourceQuota], spec: PodSpec, count: int) -> str:
-    """Return a message that names a quota which is too small for `count` copies of a pod even when unused; "" if there
-    is none.
+    """Return a message if some quota could not hold `count` copies of a pod even if nothing else used it;
+    otherwise "".
     """
     for name, entry, asked, hard in _charges(quotas, [spec]):
         if count * asked > hard:
@@ -184,7 +190,7 @@ def human(entry: str, quantity: Quantity) -> str:
 def _charges(
     quotas: Mapping[str, ResourceQuota], specs: Iterable[PodSpec]
 ) -> Iterator[tuple[str, str, Fraction, Fraction]]:
-    """Yield the quota's name, the entry, the charge and the limit, for each entry that these pods are charged to."""
+    """Yield (quota name, entry, charged amount, limit) for each quota entry that the pods in `specs` count against."""
     pods = [(traits_of(spec), pod_usage(spec)) for spec in specs]
     for name, quota in quotas.items():
         usages = [usage for traits, usage in pods if applies(quota, traits)]

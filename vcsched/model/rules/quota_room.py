@@ -22,8 +22,9 @@ def missing_pods(job: Obj) -> int:
 
 
 class QuotaRoom:
-    """Checks batch/v1 Jobs against the ResourceQuotas and LimitRanges of a namespace, and tracks the quota that is
-    reserved for pods that do not exist yet.
+    """Checks batch/v1 Jobs against the ResourceQuotas and LimitRanges of a namespace.
+
+    It also tracks how much quota is reserved for pods that do not exist yet.
     """
 
     def __init__(self, quotas: list[Obj], ranges: list[Obj]) -> None:

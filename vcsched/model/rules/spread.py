@@ -39,8 +39,10 @@ BoolArray = npt.NDArray[np.bool_]
 class Constraint(NamedTuple):
     """One topology spread constraint of a pod. Hashable.
 
-    `selector` matches the pods that are counted, and `rule` tells whether the new pod would count too. They differ
-    only for an empty label selector, which counts no pods although every pod matches it.
+    - `selector`: matches the pods that are counted.
+    - `rule`: tells whether the pod that is being placed would count too.
+
+    The two differ only for an empty label selector, which counts no pods although every pod matches it.
     """
 
     topology_key: str
@@ -59,8 +61,9 @@ class Constraint(NamedTuple):
 class Spread(NamedTuple):
     """The topology spread constraints of a pod. Hashable.
 
-    With `needs_all_keys`, scoring ignores nodes that lack one of the topology keys; it is false for the default
-    constraints. `error` says which constraint cannot be read, or is "".
+    - `needs_all_keys`: if set, scoring ignores nodes that lack any of the topology keys. It is false for the default
+      constraints.
+    - `error`: says which constraint is invalid, or is "".
     """
 
     hard: tuple[Constraint, ...] = ()
@@ -84,10 +87,12 @@ def spread_of(spec: PodSpec, namespace: str, labels: Labels, default: LabelRule)
 
 
 def default_rule(services: Iterable[Labels], owner: LabelSelector | Labels | None) -> LabelRule:
-    """Return the rule that selects the pods among which a pod without spread constraints is spread.
+    """Return the selector for the default topology spread of a pod that has no spread constraints.
 
-    `services` are the selectors of the Services that select the pod, `owner` that of the
-    ReplicationController, ReplicaSet or StatefulSet which controls it. An empty rule means: no spreading.
+    - `services`: the selectors of the Services that select the pod.
+    - `owner`: the selector of the pod's ReplicationController, ReplicaSet or StatefulSet.
+
+    An empty result means that the pod is not spread.
     """
     merged: dict[str, str] = {}
     for selector in services:

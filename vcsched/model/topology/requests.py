@@ -32,10 +32,12 @@ class Levels(NamedTuple):
 
 
 class PodRequest(NamedTuple):
-    """The topology that one pod requests: for its gang, for the pods of its role or `podset_group`, and for its
-    segment.
+    """The topology levels that one pod requests.
 
-    `flaw` says why the annotations cannot be used, or is "".
+    - `gang`: for the whole gang.
+    - `podset`: for the pods of the same role, or of the same `podset_group`.
+    - `segment`: for the pod's segment.
+    - `flaw`: why the pod's annotations cannot be used, or "".
     """
 
     gang: Levels
@@ -47,8 +49,10 @@ class PodRequest(NamedTuple):
 
 
 def request_of(pod: Mapping[str, str], group: Mapping[str, str]) -> PodRequest:
-    """Return the request in the annotations of a pod. The annotations of its group apply where the pod has none. A pod
-    that Kueue has placed requests nothing, because its node selector names its domain.
+    """Return the topology request in the annotations `pod`. The annotations `group` fill in what the pod does not
+    state.
+
+    A pod that Kueue has placed requests nothing, because its node selector already names its domain.
     """
     if keys.KUEUE_WORKLOAD in pod and any(key in pod for key in _PLACED_BY_KUEUE):
         pod = group = {}

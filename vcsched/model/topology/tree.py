@@ -15,10 +15,15 @@ from vcsched.model.hypernode import ROOT
 
 
 class Domain:
-    """One domain. `name` is unique in its tree, and `label` is what messages call it.
+    """One topology domain, such as a rack.
 
-    The tree sets `rows` (the node rows, ascending), `index` (its position in depth-first order) and `end` (the position
-    after its last descendant).
+    - `name`: unique within the tree.
+    - `label`: what messages call the domain.
+    - `rows`: the rows of the domain's nodes, ascending.
+    - `index`: the domain's position in depth-first order.
+    - `end`: the position after the domain's last descendant.
+
+    The tree sets `rows`, `index` and `end`.
     """
 
     def __init__(self, name: str, tier: int, label: str = "", tier_name: str = "") -> None:
@@ -64,8 +69,10 @@ class Domain:
 class DomainTree:
     """The domains of one description of the network, in depth-first order with the root first.
 
-    `tier_names` maps the names by which a job may ask for a tier. `flaws` says what is wrong with the description.
-    `leaf[row]` is the index of the lowest domain of a node, and `position[row]` its place in depth-first order.
+    - `tier_names`: maps each name by which a job may ask for a tier to the tier's number.
+    - `flaws`: what is wrong with the description.
+    - `leaf[row]`: the index of the lowest domain that contains the node in `row`.
+    - `position[row]`: a key that sorts nodes in depth-first order.
     """
 
     def __init__(
@@ -124,8 +131,11 @@ class DomainTree:
         return sums
 
     def within(self, tier: int, *, is_exact: bool) -> BoolArray:
-        """Return a mask of the domains up to a tier. With `is_exact`, a lower domain counts only inside one of that
-        tier, because a node without a level's label takes no pod that requires the level."""
+        """Return a mask of the domains whose tier is at most `tier`.
+
+        With `is_exact`, a lower domain counts only if it lies inside a domain of exactly that tier. The reason is that
+        a pod which requires a level cannot use a node without that level's label.
+        """
         mask = self._within.get((tier, is_exact))
         if mask is None:
             mask = np.zeros(len(self.domains), dtype=np.bool_) if is_exact else self.tier_of <= tier
@@ -136,11 +146,14 @@ class DomainTree:
         return mask
 
     def within_named(self, name: str) -> BoolArray:
-        """Return a mask of the domains that a job may use if it names this tier.
+        """Return a mask of the domains that a job may use if it asks for the tier called `name`.
 
-        Branches of different depth may use one name for different tiers, so the mask has every domain with that tier
-        name, and all domains inside those. It also has all domains below the lowest tier with that name, and the
-        unnamed domains of that tier.
+        Branches of different depth may use the same name for different tiers. Let L be the lowest such tier. The mask
+        has:
+
+        - every domain with that tier name, and all domains inside it;
+        - every domain of tier L that has no tier name, and all domains inside it;
+        - every domain below tier L.
         """
         mask = self._named.get(name)
         if mask is None:

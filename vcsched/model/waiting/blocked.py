@@ -23,8 +23,11 @@ Measure = Callable[[], float]
 
 @mypyc_attr(weakrefs=True)
 class RetryCondition:
-    """A condition that is met when `measure()` reaches `needed`. Without `needed`, it is met when the measure exceeds
-    its value at the last refusal. `request` is set if it waits for one node to have that free."""
+    """A condition that is met when `measure()` reaches `needed`.
+
+    Without `needed`, the condition is met when the measure exceeds its value at the last refusal. `request` is set if
+    the condition waits until some node has enough free resources for that request.
+    """
 
     __slots__ = ("__weakref__", "_grows", "measure", "needed", "request")
 
@@ -45,9 +48,11 @@ class RetryCondition:
 class RetryHint:
     """A plugin's description of its refusal, from which a `RetryCondition` is made.
 
-    `measure()` returns the available amount, and is called in later sessions too. `needed` is the amount for one more
-    pod or job. Hints with equal `name` must measure the same thing, because jobs share their condition.
-    A job filter may set `alike` to what its answer depends on now, so that jobs with other names share their reasons.
+    - `measure()`: returns the available amount. It is called in later sessions too.
+    - `needed`: the amount that one more pod or job needs.
+    - `name`: identifies the measure. Jobs share one condition per name, so equal names must measure the same thing.
+    - `alike`: optional, for job filters. It is a key for everything that the filter's answer depends on now. Jobs with
+      equal keys share their reasons, even if their hints have different names.
     """
 
     measure: Measure
@@ -62,7 +67,9 @@ STANDS = RetryHint(lambda: 0.0, 1.0, "stands")
 
 @dataclass(slots=True)
 class Blocked:
-    """The entry of a blocked job: `action` refused it in `queue`, and skips it until one of `conditions` is met."""
+    """Records that a job is blocked: `action` refused the job in `queue`, and skips it until one of `conditions` is
+    met.
+    """
 
     action: str
     queue: Queue

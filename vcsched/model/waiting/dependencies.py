@@ -17,8 +17,10 @@ an annotation.
 
 
 def _stuck_on(problem: str, option: str = "change --after") -> Message:
-    """Return the message for a job that waits for a dependency with this `problem`, and register its variants in
-    `AS_CAUSE` and `FOR_SUBMIT`. `option` is the advice for `submit`; if it is empty, `problem` must contain all advice.
+    """Build the message for a job whose dependency has this `problem`.
+
+    Two variants of the message are registered too, in `AS_CAUSE` and `FOR_SUBMIT`. `option` is the advice that `vcsched
+    submit` gives. If `option` is empty, no advice is appended, so `problem` must contain it.
     """
 
     def wording(who: str, advice: str) -> str:

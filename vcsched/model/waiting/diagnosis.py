@@ -11,9 +11,12 @@ if TYPE_CHECKING:
 class Diagnosis:
     """Everything that is known about why one job is pending.
 
-    All `causes` must be removed before the job starts. The most lasting cause is first, and gives the code. Without
-    causes, no obstacle is known. `scopes` say what the causes refer to, and `notes` add pauses and whatever prevents an
-    eviction. `key` and `sentence` are built on first use, so the lists must be complete by then.
+    - `causes`: the obstacles, all of which must go before the job starts. The most lasting one comes first, and gives
+      the code. The list is empty if no obstacle is known.
+    - `scopes`: texts that say what the causes refer to.
+    - `notes`: texts about pauses, and about whatever prevents an eviction.
+
+    `key` and `sentence` are built on first use, so the three lists must be complete by then.
     """
 
     __slots__ = ("_key", "_sentence", "asks", "causes", "notes", "scopes")
@@ -63,8 +66,10 @@ class Diagnosis:
 
     @property
     def reason(self) -> str:
-        """The reason for a Kubernetes condition. It comes from the first cause that more nodes would not remove, or
-        else from the first cause.
+        """The reason for a Kubernetes condition.
+
+        It is the code of the first cause that more nodes would not remove. If there is no such cause, it is the code of
+        the first cause.
         """
         return codes.as_reason(next((cause.stage for cause in self.causes if not cause.is_lack_of_nodes), self.code))
 

@@ -20,8 +20,9 @@ def histogram(counts: dict[str, int]) -> str:
 
 
 class Excluded(NamedTuple):
-    """The nodes that filters on the Node object have refused, as a mask over rows. `position` and `epoch` identify the
-    state of the node log at that time.
+    """The nodes that filters refused because of their Node objects, as a mask over rows.
+
+    `position` and `epoch` record the state of the node log when the filters ran.
     """
 
     mask: BoolArray
@@ -33,13 +34,14 @@ class Excluded(NamedTuple):
 class FitRecord:
     """Why a task fits none of `n` examined nodes.
 
-    `counts` has the number of nodes for each reason, in Volcano's order of checks. `unresolvable[row]` marks nodes
-    where eviction cannot help. `decisive` counts differently: a node in `excluded` counts under the reason for its
-    exclusion even if it is also full, and the reasons of the other nodes come first.
-
-    `closed_to_job` has the rows that only a job filter, such as a reservation, has refused, and `job_reasons` has the
-    reasons. `at_limit` has the rows among them that a limit of the queue refuses, even if something else does too.
-    `unmet` is what a pre-filter found wrong with the pod, regardless of the node.
+    - `counts`: the number of nodes for each reason, in Volcano's order of checks.
+    - `decisive`: like `counts`, but a node in `excluded` counts under the reason for its exclusion, even if the node is
+      also full. The reasons of the other nodes come first.
+    - `unresolvable[row]`: true for a node where evictions cannot help.
+    - `closed_to_job`: the rows that only a job filter, such as a reservation, has refused.
+    - `job_reasons`: the reasons that the job filters gave.
+    - `at_limit`: the rows in `closed_to_job` that a queue limit refuses, whether or not another filter does too.
+    - `unmet`: what a pre-filter found wrong with the pod, regardless of the node.
     """
 
     __slots__ = (
@@ -87,7 +89,9 @@ class FitRecord:
 
     @property
     def clause(self) -> str:
-        """The words of Volcano's message that tools match on, without its numbers, which go stale."""
+        """The fixed words of Volcano's message, which tools match on. The numbers are left out, because they go
+        stale.
+        """
         return self.base or "suitable nodes are unavailable"
 
     @property
@@ -109,8 +113,9 @@ class FitRecord:
         return self._copy(self.n, {}, hypernode)
 
     def with_limits(self, reasons: dict[int, str]) -> FitRecord:
-        """Return a copy that records the rows refused by queue limits, with the reason for each row. If these are all
-        rows in `closed_to_job`, their reasons replace those of the other job filters.
+        """Return a copy that records which rows a queue limit has refused. `reasons` maps each such row to its reason.
+
+        If a limit has refused every row in `closed_to_job`, these reasons replace the reasons of the other job filters.
         """
         copy = self._copy(self.n, {}, self.hypernode)
         copy.at_limit = frozenset(reasons)

@@ -8,13 +8,17 @@ from vcsched.model.job import Job
 
 
 class Hold(NamedTuple):
-    """Resources that are withheld for `job`, which is None for a pod of another scheduler.
+    """Idle resources that are withheld for one job.
 
-    `purpose` follows the job's name in a sentence, and `until` is the expected end as a unix time. `amounts`
-    (float64[rows, C]) are withheld on the nodes in `rows`; a hold without nodes counts against admission. Jobs with a
-    priority above `priority` ignore the hold, and so do jobs that are known to end by `due`. With `is_firm`, only jobs
-    of the holder's own queue can pass it by priority. With `is_of_capability`, the hold withholds only a part of the
-    queue's capability.
+    - `job`: the holder; None for a pod of another scheduler.
+    - `purpose`: the words that follow the job's name in a message.
+    - `until`: the expected end of the hold, as a unix time.
+    - `rows`: the nodes. A hold without nodes only counts against the admission of other jobs.
+    - `amounts` (float64[rows, C]): what is withheld on each node.
+    - `priority`: jobs with a higher priority ignore the hold.
+    - `is_firm`: if set, a higher priority helps only the jobs in the holder's own queue.
+    - `due`: jobs that are known to end by this time ignore the hold.
+    - `is_of_capability`: if set, the hold only uses up some of the queue's capability.
     """
 
     job: Job | None

@@ -1,8 +1,11 @@
-"""The wording of reasons. Each message has a code and a sentence, and a brief form if the sentence has facts that go
-stale. Calling it with its facts gives a `Why`.
+"""The wording of the reasons why jobs wait.
 
-`who` is "this gang", "this pod" or "one more pod". `where` is "" or " on the 4 nodes that it can use". `until` is "" or
-a clause such as ", until about 02:05 UTC".
+Each message has a code and a sentence. If the sentence has facts that go stale, the message also has a brief form
+without them. Calling a message with its facts returns a `Why`. Common facts are:
+
+- `who`: "this gang", "this pod" or "one more pod".
+- `where`: "" or a phrase such as " on the 4 nodes that it can use".
+- `until`: "" or a clause such as ", until about 02:05 UTC".
 """
 
 from typing import Final

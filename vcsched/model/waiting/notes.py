@@ -18,8 +18,9 @@ def _without_numbers(sentence: str) -> str:
 class Message:
     """The template of a reason or a note about a pending job; see `messages`. Calling it with facts returns a `Why`.
 
-    A note has no code, and is left out of pod conditions if its `brief` is empty. `asks_no_nodes` means that more nodes
-    would not help, whatever the code says.
+    - `code`: the reason's code; "" for a note.
+    - `brief`: the text for pod conditions. A note with an empty `brief` is left out of them.
+    - `asks_no_nodes`: more nodes would not help, whatever the code says.
     """
 
     def __init__(self, code: str, sentence: str, brief: str | None = None, *, asks_no_nodes: bool = False) -> None:
@@ -36,8 +37,9 @@ class Message:
 
 
 class DomainNeed(NamedTuple):
-    """Identifies the topology domains of which a gang needs one: the key of a domain tree, and the arguments for
-    `DomainTree.within`.
+    """Says which topology domains would suit a gang. The gang must fit into one of them.
+
+    `tree` is the key of the domain tree. `tier` and `is_exact` are the arguments for `DomainTree.within`.
     """
 
     tree: tuple[str, ...]
@@ -49,10 +51,13 @@ class DomainNeed(NamedTuple):
 class Why:
     """One obstacle of a job: its code in `stage`, and a sentence for users.
 
-    `cause` identifies the obstacle within its code; by default the sentence does, without its numbers. `text` is
-    Volcano's message for this case, if it has one. A built-in obstacle has the `message` and `facts` that it is made
-    of, and the message's brief form as its cause. When only `context` changes, the PodGroup's condition is rewritten,
-    but not those of its pods. `remark` has no effect.
+    - `cause`: tells apart the obstacles that have the same code. If it is empty, the sentence without its numbers is
+      used.
+    - `text`: Volcano's message for this case, if Volcano has one.
+    - `message`, `facts`: for a built-in obstacle, the template and the values that were filled in. The template's brief
+      form is then the `cause`.
+    - `context`: if only this changes, the PodGroup's condition is rewritten, but the pods' conditions are not.
+    - `remark`: has no effect.
     """
 
     stage: str = ""
@@ -95,10 +100,14 @@ class Invalid(NamedTuple):
 
 
 class LastReport:
-    """The key, context, code and sentence last reported for a job (empty before the first report), and when.
+    """What was last reported about a pending job. The texts are empty before the first report.
 
-    `other` is a different obstacle that is not reported yet, and `since` is when it appeared. `doubts` maps the uid of
-    a pod that was reported as schedulable to the time when it stopped fitting.
+    - `obstacle`, `context`, `code`, `sentence`: the key, context, code and sentence of the reported diagnosis.
+    - `at`: when the report was made.
+    - `other`: a different obstacle that is not reported yet.
+    - `since`: when `other` appeared.
+    - `doubts`: for each pod that was reported as schedulable but no longer fits, the time when it stopped fitting. The
+      keys are uids.
     """
 
     __slots__ = ("asks", "at", "code", "context", "doubts", "obstacle", "other", "sentence", "since")
@@ -116,8 +125,11 @@ class LastReport:
 
 
 class PodReport(NamedTuple):
-    """A diagnosis in the form that is written to pods: the `brief` text for their conditions, its key in `obstacle`,
-    and the `sentence` for events.
+    """A diagnosis in the form that is written to pods.
+
+    - `brief`: the text for the pods' conditions.
+    - `obstacle`: the key of the diagnosis.
+    - `sentence`: the text for events.
     """
 
     brief: str = ""

@@ -16,11 +16,11 @@ if TYPE_CHECKING:
 
 
 class PassedOver:
-    """The admitted jobs that `allocate` could not start, by key, with a cache of the sums of their minimum resources.
+    """The admitted jobs that `allocate` could not start, by key, with the sums of their minimum resources.
 
-    The cache `asked` has the sums by priority and resource, without sums of 0. It is built on first use, and updated
-    whenever a job is added, removed or changed. Sums are integers, because floats would keep rounding errors from huge
-    minima of deleted jobs.
+    `asked` caches the sums by priority and resource, and omits sums of 0. It is built on first use, and updated
+    whenever a job is added, removed or changed. The sums are integers. With floats, a huge minimum would leave a
+    rounding error behind after its job is deleted.
     """
 
     def __init__(self, job_table: Sums, faults: ObjectFaults) -> None:

@@ -44,8 +44,9 @@ def after_toleration(tolerated_s: float) -> str:
 
 
 def with_deletion(remedy: str, tolerated_s: float) -> str:
-    """Return `remedy` with the added advice to delete the pod too, because it tolerates the outage for `tolerated_s`
-    seconds.
+    """Return `remedy`, followed by the advice to delete the pod too.
+
+    The advice explains that the pod tolerates the outage for `tolerated_s` seconds.
     """
     length = "without a limit" if tolerated_s == inf else f"for {wait_text(tolerated_s)}"
     return f"{remedy}; also delete the pod, which tolerates the outage {length}"

@@ -48,7 +48,9 @@ def task_reason(task: Task, job: Job, *, whole: bool = True) -> TaskReason:
 
 
 def first_unfit(job: Job) -> Task | None:
-    """Return the task to report among those that no node took: the first by key. None if there is none."""
+    """Return the task to report for a job: of the tasks that fitted no node, the first by key. None if there is
+    none.
+    """
     first: Task | None = None
     for uid in job.fit_errors:
         task = job.tasks.get(uid)

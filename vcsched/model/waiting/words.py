@@ -43,8 +43,10 @@ def units(resource: str) -> str:
 
 
 def as_holder(other: Job, namespace: str) -> str:
-    """Return how a message for `namespace` refers to a job that holds resources: as "namespace/name", which stands out
-    in a sentence. A job of another namespace is described only by its queue.
+    """Return the words for `other`, a job that holds resources, in a message to the users of `namespace`.
+
+    A job in the same namespace is called "namespace/name", which stands out in a sentence. A job in another namespace
+    is described only by its queue.
     """
     return called(other) if other.namespace == namespace else named(other, namespace)
 

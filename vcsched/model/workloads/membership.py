@@ -31,9 +31,12 @@ _STEPS = frozenset(source.name for source in kinds.STEPS)
 class Member:
     """A pod's place in a derived gang.
 
-    `origin` is the object that defines the gang: None if it does not exist, or if the pods' labels define the gang.
-    `chain` has the objects that the gang inherits from, nearest first. With `has_podgroup` the pod stays in the
-    PodGroup that it names, and these objects only complete that. `owner` is a controller of an unknown kind.
+    - `origin`: the object that defines the gang. It is None if that object does not exist, or if pod labels define the
+      gang.
+    - `chain`: the objects that the gang inherits from, nearest first.
+    - `has_podgroup`: the pod stays in the PodGroup that it names. The objects in `chain` only fill in missing fields of
+      that PodGroup.
+    - `owner`: the pod's controller, if that is of an unknown kind.
     """
 
     key: str
@@ -78,15 +81,20 @@ class Workloads:
                 del self._children[parent_of(workload)]
 
     def required_children(self, composite: Workload) -> list[Workload]:
-        """Return the child groups that are in a composite's gang: the oldest, as many as its minimum."""
+        """Return the child groups that belong to a composite group's gang.
+
+        If the composite's minimum is N, these are its N oldest children.
+        """
         self.looked_up.append(name_of(composite))
         children = self._children.get(name_of(composite), {}).values()
         by_age = sorted(children, key=lambda child: (str(child.metadata.creation_timestamp), child.metadata.name))
         return by_age[: composite.minimum]
 
     def member(self, pod: Pod) -> Member | None:
-        """Return the derived gang and role of a pod. Return None if nothing needs to be derived, because the pod's
-        PodGroup, or the plain group of its owner's pods, already describes its gang.
+        """Return the derived gang and role of a pod.
+
+        Return None if no gang needs to be derived. That is so if the pod's PodGroup already describes the gang, or if
+        grouping the pods by their owner is enough.
         """
         if has_podgroup(pod.metadata):
             return self._of_podgroup(pod) if self._reads_owners and has_role(pod.metadata) else None
@@ -100,7 +108,9 @@ class Workloads:
         return None if ref is None else self._find(*ref)
 
     def is_deleted(self, workload: Workload) -> bool:
-        """Return whether a known workload is being deleted, or is only kept for its pods."""
+        """Return whether a known workload is being deleted, or is already deleted and remembered only because its pods
+        remain.
+        """
         return workload.metadata.deletion_timestamp is not None or name_of(workload) in self.deleted
 
     def owner(self, namespace: str, uid: str) -> Workload | None:
@@ -194,8 +204,10 @@ def topology_of(chain: list[Workload]) -> dict[str, str]:
 
 
 def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own_job: bool) -> bool:
-    """Return whether a derived gang would differ from the group that the pod has without it. Gangs formed by the
-    annotation `group-min-member` stay as they are, unless an owner asks for a topology, a queue or a minimum run time.
+    """Return whether deriving a gang for a pod would change anything, compared with the group that the pod has anyway.
+
+    A gang that is formed by the annotation `group-min-member` is left alone, unless an owner asks for a topology, a
+    queue or a minimum run time.
     """
     given = pod.metadata.annotations
     if topology_of(chain) or any(each.note for each in chain):
@@ -213,8 +225,9 @@ def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own
 
 
 def _of_labels(pod: Pod) -> Member | None:
-    """Return the gang membership of a pod that only its labels group, as with `spark-submit` or a plain pod group of
-    Kueue; otherwise None.
+    """Return the gang membership of a pod that is grouped only by its labels; None for any other pod.
+
+    Examples are the pods of `spark-submit`, and a plain pod group of Kueue.
     """
     meta = pod.metadata
     if meta.annotations.get(keys.KUEUE_FAST_ADMISSION) == "true":
@@ -229,8 +242,8 @@ def _of_labels(pod: Pod) -> Member | None:
 def _of_unknown_owner(pod: Pod) -> Member | None:
     """Return the gang membership of a pod whose controller is a custom resource of an unknown kind, or None.
 
-    The pods of such a controller need not be alike. Each step of a workflow is a job of its own, and the pods of other
-    owners form one job for each queue and priority class.
+    The pods of such a controller need not be alike. So each step of a workflow is a job of its own. The pods of any
+    other controller form one job for each combination of queue and priority class.
     """
     meta = pod.metadata
     owner = next((each for each in meta.owner_references if each.controller), None)

@@ -33,8 +33,10 @@ def roles_of(origin: Workload, tasks: list[Task]) -> list[Role]:
 
 
 def role_minima(job: Job, origin: Workload, roles: list[Role]) -> dict[str, int]:
-    """Return the minimum of each role of a gang at its present stage. Placeholders count as pods. Without placeholders,
-    the gang never waits for a pod that its operator creates only after other pods have nodes.
+    """Return the minimum of each role of a gang, at the gang's present stage.
+
+    Placeholders count as pods. An operator may create some pods only after other pods have nodes. If those later pods
+    have no placeholders, they are left out of the minimum, so that the gang does not wait for them.
     """
     stages = job.stages
     goes_on = bool(job.pending) or readiness.holding(job.counts) > 0 or job.is_recovering

@@ -9,8 +9,10 @@ from vcsched.model.workloads.membership import Member
 
 
 def describe(derived: Derived, member: Member) -> None:
-    """Fill in the kind, name and event subject of a derived gang. They come from the outermost object that represents
-    only this gang: a RayJob, for example, but not a CronJob or Workflow.
+    """Fill in the kind, the name and the event subject of a derived gang.
+
+    All three come from the outermost owner that represents only this gang. A RayJob qualifies. A CronJob or Workflow
+    does not, since it can have many gangs.
     """
     origin = member.origin
     source = kinds.BY_NAME.get(member.name[0])

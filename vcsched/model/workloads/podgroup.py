@@ -38,8 +38,9 @@ def described(workload: Workload) -> str:
 
 
 def leaves(workloads: Workloads, group: Workload, depth: int = 0) -> list[Workload]:
-    """Return the Kubernetes PodGroups that make up a group's gang: the group itself, or the required descendants of a
-    composite. Raises `Obstacle`.
+    """Return the Kubernetes PodGroups that make up the gang of `group`. Raises `Obstacle`.
+
+    For a plain group, that is the group itself. For a composite group, these are its required descendants.
     """
     if group.flaw:
         raise Obstacle(f"{described(group)}: {group.flaw}")
@@ -119,8 +120,9 @@ def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], 
 
 
 def is_of_operator(group: PodGroup) -> bool:
-    """Return whether a PodGroup has an owner, such as an operator's object, and states neither minima of roles nor
-    sub-groups.
+    """Return whether a PodGroup counts as made by an operator.
+
+    Such a PodGroup has an owner, and has neither `minTaskMember` nor `subGroupPolicy`.
     """
     return bool(group.metadata.owner_references) and not (group.spec.min_task_member or group.spec.sub_group_policy)
 
@@ -171,8 +173,11 @@ def _stated_minimum(origin: Workload, chain: list[Workload]) -> int | None:
 
 
 def follows_roles(origin: Workload, chain: list[Workload], tasks: list[Task]) -> bool:
-    """Return whether a gang needs the minimum of each role. It does not if a user has asked for fewer pods, or if the
-    operator labels its pods otherwise than expected. Raises `Obstacle`."""
+    """Return whether a gang must reach the minimum of each role. Raises `Obstacle`.
+
+    Return False if a user has asked for fewer pods, or if the pods lack the role labels that are expected from the
+    operator.
+    """
     names, said = {role.name for role in origin.roles}, _stated_minimum(origin, chain)
     if said is not None and said < origin.minimum:
         return False
@@ -216,8 +221,10 @@ def _is_scaled(origin: Workload, chain: list[Workload]) -> bool:
 
 
 def _min_resources(job: Job, minimum: int, roles: dict[str, int]) -> Quantities:
-    """Return the total requests of a gang's minimum. Pods beyond the minima of the roles are assumed to be of the role
-    with the most pods.
+    """Return the total requests of the `minimum` pods that a gang needs.
+
+    `roles` has the minimum of each role. If these add up to less than `minimum`, the remaining pods are assumed to be
+    of the role with the most pods.
     """
     requests = {task.role: task.request for task in job.tasks.values()}
     counts = Counter({role: least for role, least in roles.items() if role in requests})

@@ -78,17 +78,21 @@ def _awaits_gpus(node: Node) -> bool:
 
 
 def _stem(group: str) -> str:
-    """Return the part of a node group's name that its nodes have in their name, or on EKS in a label."""
+    """Return the part of a node group's name that also appears in the names of the group's nodes.
+
+    On EKS, that part appears in a node label instead.
+    """
     found = _STEM.fullmatch(group)
     return group if found is None else found[1] or found[2]
 
 
 class Autoscaler(Policy):
-    """Tracks whether the cluster has a node autoscaler, which nodes it manages, and how it has answered.
+    """Tracks whether the cluster has a node autoscaler, which nodes the autoscaler manages, and its answers to pods.
 
-    `scaling` has the columns of the resources that can grow: those that autoscaled nodes offer, or that no node offers.
-    The others belong to fixed pools. `exhausted` has the columns of the resources for which a queue was refused nodes
-    within its guarantee.
+    - `scaling`: the columns of the resources that the autoscaler can add. These are the resources that autoscaled nodes
+      offer, and the ones that no node offers.
+    - `exhausted`: the columns of the resources for which a queue got no new nodes, although the queue was within its
+      guarantee.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -217,8 +221,8 @@ class Autoscaler(Policy):
     def _is_bought(self, node: Node) -> bool:
         """Return whether the autoscaler manages a node.
 
-        The Cluster Autoscaler labels no nodes, so its nodes are recognised by name: most clouds name them after their
-        node group.
+        The Cluster Autoscaler does not label its nodes. They are recognised by name, since most clouds name a node
+        after its node group.
         """
         if keys.KARPENTER_POOL in node.labels:
             return node.labels[keys.KARPENTER_POOL] in self.found.labels.get(keys.KARPENTER_POOL, ())
@@ -254,7 +258,10 @@ class Autoscaler(Policy):
         return node is not None and created(node) > oldest and _is_unready(node)
 
     def ignores(self, task: Task) -> bool:
-        """Return whether the autoscaler buys no node for a pod, and removes its node as if that were empty."""
+        """Return whether the Cluster Autoscaler ignores a pod because of its low priority.
+
+        The autoscaler adds no node for such a pod, and removes a node that runs only such pods.
+        """
         return self.found.names == (keys.CLUSTER_AUTOSCALER,) and (task.pod.spec.priority or 0) < LOWEST_PRIORITY
 
     def rows_with_ignored_pods(self) -> list[int]:
@@ -267,7 +274,7 @@ class Autoscaler(Policy):
         return self._ignored[1]
 
     def may_remove(self, node: Node) -> bool:
-        """Return whether the autoscaler may remove a node, which is assumed unless the node is known to be in a fixed
+        """Return whether the autoscaler may remove a node. The answer is True unless the node is known to be in a fixed
         pool.
         """
         return node.name in self._bought or self._is_blind
@@ -280,8 +287,9 @@ class Autoscaler(Policy):
         return types is None or not types.scope or not self.scaling.isdisjoint(types.scope)
 
     def adds_nodes_for_job(self, job: Job) -> bool:
-        """Return whether the autoscaler can add nodes for a job's most expensive pods or, without pods, its
-        `minResources`.
+        """Return whether the autoscaler can add nodes for a job.
+
+        The job's most expensive pods decide. For a job without pods, its `minResources` decide.
         """
         if job.scale_up is not None and job.scale_up.task is not None:
             return self.adds_nodes_for(job.scale_up.task)
@@ -295,7 +303,9 @@ class Autoscaler(Policy):
         return self.is_on and not (job.scale_up is not None and job.scale_up.cause) and self.adds_nodes_for_job(job)
 
     def unbounded(self, total: FloatArray, but: Collection[int] = ()) -> FloatArray:
-        """Return `total` with infinity for the resources that the autoscaler can add, except the columns in `but`."""
+        """Return `total` with infinity for each resource that the autoscaler can add. The columns in `but` stay
+        unchanged.
+        """
         if self.scaling:
             total = total.copy()
             total[list(self.scaling.difference(but))] = inf

@@ -1,7 +1,8 @@
-"""Request pods ask an autoscaler for nodes where a job's own pods cannot. No scheduler serves them, so they never run.
+"""Request pods: dummy pods that ask an autoscaler for nodes when a job's own pods cannot.
 
-Their names follow from their job and spec. After a restart, those that are still wanted stay, and the others are
-deleted. The scheduler's pod owns them, so they also go when it is uninstalled.
+No scheduler serves request pods, so they never run. Their names are computed from the job and the spec. After a
+scheduler restart, the request pods that are still wanted stay, and the others are deleted. The scheduler's pod owns all
+request pods, so uninstalling the scheduler removes them.
 """
 
 import hashlib
@@ -61,7 +62,9 @@ class RequestPods:
         self.failures: dict[Job, str] = {}
 
     def want(self, job: Job, requests: list[NodeRequest], purpose: str = "") -> None:
-        """Replace the request pods that a job has for a purpose."""
+        """Set the request pods that a job wants for one `purpose`. They replace the job's earlier ones for that
+        purpose.
+        """
         named: dict[str, NodeRequest] = {}
         counts: Counter[str] = Counter()
         for request in requests[: MOST + 1]:
@@ -77,7 +80,10 @@ class RequestPods:
             self._wanted.pop((job, purpose), None)
 
     def of(self, job: Job) -> dict[tuple[str, str], Task]:
-        """Return the tasks for which a pending job's request pods ask, by the namespace and uid of each request pod."""
+        """Return a map from each request pod of a pending job to the task that it stands for.
+
+        The keys are the (namespace, uid) of the request pods.
+        """
         namespace, wanted = self._cache.options.own_pod.namespace, self._wanted.get((job, ""), {})
         return {(namespace, self._uids.get(name, name)): request.task for name, request in wanted.items()}
 
@@ -117,9 +123,9 @@ class RequestPods:
                 self._send(name, self._manifest(name, job, request))
 
     def _granted(self) -> dict[str, tuple[Job, NodeRequest]]:
-        """Return the wanted request pods that fit the limit `MOST`, by name.
+        """Return the request pods to create, by name: as many of the wanted ones as the limit `MOST` allows.
 
-        A job gets all of its pods or none, and the queue with the fewest goes first.
+        A job gets all of its request pods or none. The queue with the fewest request pods so far is served first.
         """
         asked: Counter[str] = Counter()
         turns: dict[tuple[Job, str], int] = {}

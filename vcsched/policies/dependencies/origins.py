@@ -15,10 +15,11 @@ if TYPE_CHECKING:
 class Origin:
     """The objects from which a job originates, as far as dependencies need them.
 
-    `owners` has the job's known workloads, nearest first. `uid` is that of the object which the user submitted, and so
-    outlasts the pods. `names` has the (lower-case kind, name) pairs by which other jobs can refer to it. `after` is the
-    annotation `vcsched.io/after` of the outermost object that has one, so that a workload overrides its immutable
-    template.
+    - `owners`: the job's known workloads, nearest first.
+    - `uid`: the uid of the object that the user submitted. It stays the same when pods are replaced.
+    - `names`: the (lower-case kind, name) pairs by which other jobs can refer to this job.
+    - `after`: the annotation `vcsched.io/after`, from the outermost object that has it. So a workload's annotation
+      overrides the one in its immutable template.
     """
 
     def __init__(self, cache: SchedulerCache, job: Job) -> None:

@@ -42,7 +42,9 @@ class Outcomes:
         self._assumed: set[Name] = set()
 
     def index(self, job: Job, names: set[tuple[str, str]]) -> list[Name]:
-        """Set the names of a job, and return the old and new ones."""
+        """Set the (kind, name) pairs by which a job is found. Return its old and new names, each as (namespace,
+        name).
+        """
         old = self.names.pop(job, set())
         for kind, name in old - names:
             del self._jobs[job.namespace, name][kind, job]
@@ -59,7 +61,7 @@ class Outcomes:
         return [job for each, job in self._jobs.get(name, {}) if kind in ("", each)]
 
     def is_terminating(self, name: Name) -> bool:
-        """Return whether a job of this name has terminating pods on nodes that are still expected to go."""
+        """Return whether a job with this name has terminating pods on nodes. Overdue pods do not count."""
         return any(
             task.status == RELEASING and task.node_name and not task.lingers
             for job in self.jobs(name)
@@ -82,10 +84,10 @@ class Outcomes:
         self._assumed.update([(job.namespace, name) for _, name in self.names.get(job, set())])
 
     def of(self, name: Name, *, with_parts: bool) -> dict[str, str]:
-        """Return the outcome of the workloads with this name, by kind.
+        """Return the outcome of each workload with this name, by kind.
 
-        `with_parts` includes workloads that have the same name as their controller, as the submitter Job of a RayJob
-        does.
+        A workload can have the same name as its controller, like the submitter Job of a RayJob. Such a workload is
+        included only if `with_parts` is set.
         """
         derived, found = self._cache.derived, dict[str, str]()
         for kind, job in self._jobs.get(name, {}):

@@ -1,7 +1,8 @@
 """Stores which dependencies of a job are met, so that this survives a restart and the deletion of ended jobs.
 
-It is written where the scheduler may write anyway: in an annotation of the job's PodGroup, which outlasts the pods. An
-unused generated PodGroup serves as well. A job without any PodGroup has it in a condition of some pods.
+The record is written to objects that the scheduler may write anyway. Normally it is an annotation of the job's
+PodGroup, which outlasts the pods. A derived gang can use its unused generated PodGroup. For a job without any PodGroup,
+the record is a condition on some of the pods.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -28,8 +29,10 @@ _MOST: Final = 100_000  # the deletion of an owner that is not watched goes unno
 class ProgressStore:
     """Loads and saves which of a job's dependencies are met, in a PodGroup annotation or a pod condition.
 
-    The progress is cached by the `scoped_uid` of `Origin.uid`. The last text sent is cached by the uid of the object
-    that stores it, until that object is deleted.
+    It has two caches:
+
+    - Each job's progress, keyed by the `scoped_uid` of `Origin.uid`.
+    - The text last sent to each PodGroup or pod, keyed by that object's uid. An entry is dropped with its object.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -43,7 +46,7 @@ class ProgressStore:
         self._sent.pop(uid, None)
 
     def dropped(self, job: Job) -> None:
-        """Forget the progress of a job whose pods have outlasted their owner."""
+        """Note that a job is gone. If the job's owner was deleted earlier, forget the job's progress now."""
         if (uid := self._owners.pop(job, "")) and self._cache.derived.workloads.owner(job.namespace, uid) is None:
             self.forget(job.namespace, uid)
 
@@ -67,7 +70,9 @@ class ProgressStore:
         return progress
 
     def save(self, job: Job, origin: Origin, progress: Progress) -> None:
-        """Write a job's progress where it is new."""
+        """Write a job's progress to its PodGroups, or else to some of its pods. Objects that are up to date are
+        skipped.
+        """
         if self._cache.options.is_silent:
             return
         outbox, groups = self._cache.outbox, self._groups(job, origin)
@@ -91,7 +96,11 @@ class ProgressStore:
         return [group for key in keys if (group := self._cache.derived.unused.get(key)) is not None]
 
     def _number(self, job: Job, uid: str, shown: str, text: str) -> int:
-        """Return a write number for storing `text` on an object; 0 if the text is there or was already sent."""
+        """Return an outbox number for writing `text` to the object `uid`, or 0 if no write is needed.
+
+        No write is needed if `text` was the last text sent. If nothing was sent, `text` is compared with `shown`, the
+        object's current text.
+        """
         if self._sent.get(uid, shown) == text:
             return 0
         self._sent[uid] = text

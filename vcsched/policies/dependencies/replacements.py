@@ -1,8 +1,9 @@
-"""Passes the place in the queue from a waiting job to the one by which `vcsched update` replaces it.
+"""Lets a job that `vcsched update` creates keep the queue position of the pending job that it replaces.
 
-Users can write the annotation `vcsched.io/replaces`, so it is only a request. It is granted once, if the scheduler has
-just seen that job go, and both have the same namespace, name and minimum. The grant is recorded in a pod condition,
-which users cannot write. The two jobs' events may arrive in any order.
+The new job names the old job in the annotation `vcsched.io/replaces`. Users can write that annotation, so it is only a
+request. The request is granted if the scheduler has just seen the old job's deletion, and both jobs have the same
+namespace, name and minimum. A position is passed on only once. The grant is recorded in a pod condition, which users
+cannot write. The events of the two jobs may arrive in any order.
 """
 
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, override
@@ -38,8 +39,10 @@ class _Place(NamedTuple):
 class Replacements(Policy):
     """Lets a job that replaces a pending one inherit its position in the queue, by setting `Job.queued_since`.
 
-    `unsettled` has the changed pods and PodGroups with the annotation `vcsched.io/replaces`, by uid. The positions of
-    deleted jobs are kept by the `scoped_uid` of their workload, and the oldest are dropped.
+    `unsettled` has the changed pods and PodGroups that have the annotation `vcsched.io/replaces`, by uid.
+
+    The position of a deleted job is remembered under the `scoped_uid` of the job's workload. The oldest positions are
+    dropped.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -72,10 +75,10 @@ class Replacements(Policy):
 
     @override
     def begin_session(self) -> None:
-        """Give replacement jobs the queue positions of the jobs that they replace.
+        """Give each replacement job the queue position of the job that it replaces.
 
-        A request that cannot be granted is kept while its job is new, since the old job's deletion may not have arrived
-        yet.
+        If that is not possible yet, it is tried again as long as the replacement is new. The old job's deletion may not
+        have arrived.
         """
         state, asking = self._cache.cluster_state, dict["Job", Pod | PodGroup]()
         for uid, obj in self.unsettled.items():
@@ -110,7 +113,10 @@ class Replacements(Policy):
         return True
 
     def _take(self, job: Job, uid: str, replaced: str) -> float:
-        """Give `job` the replaced job's queue position, and return since when that waited; 0 if it is not allowed."""
+        """Claim for `job` the queue position of the deleted job whose uid is `replaced`.
+
+        Return the time at which the deleted job began to wait, or 0 if `job` may not have the position.
+        """
         key = scoped_uid(job.namespace, replaced)
         place, space = self._places.get(key), self._cache.cluster_state.space
         if place is None or job.obj is None or place.name != called(job):

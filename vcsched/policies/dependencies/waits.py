@@ -1,7 +1,7 @@
-"""Keeps a job out of its queue until the jobs that it waits for have ended, so that no action or plugin sees it.
+"""Keeps a job out of its queue until its dependencies have ended, so that no action or plugin sees the job.
 
-A job is judged when a session begins, if it or an object with the name of one of its dependencies has changed. Nothing
-is done for a namespace until one of its objects has the annotation.
+Dependencies are checked when a session begins. A job is checked if it has changed, or if an object with the name of one
+of its dependencies has changed. A namespace is ignored until one of its objects has the annotation `vcsched.io/after`.
 """
 
 from collections import deque
@@ -39,10 +39,10 @@ _MOST_NAMED: Final = 6  # the most jobs that are named for one cycle
 
 
 class Dependencies(Policy):
-    """Keeps jobs out of their queues until the jobs in their annotation `vcsched.io/after` have ended.
+    """Keeps a job out of its queue until the jobs that its annotation `vcsched.io/after` names have ended.
 
-    It sets `Job.awaited` and `Job.released`. `waiting` has, for each namespace that uses the annotation, the waiting
-    jobs with their unmet dependencies.
+    This class sets `Job.awaited` and `Job.released`. `waiting[namespace][job]` lists the unmet dependencies of a
+    waiting job. Only namespaces that use the annotation have an entry.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -89,7 +89,10 @@ class Dependencies(Policy):
 
     @override
     def leaves(self, message: Deleted) -> None:
-        """Note an object that is about to be removed. Its outcome is kept, since no session may have seen it."""
+        """Note an object that is about to be removed. If it is a job that has ended, remember its outcome.
+
+        The job may have ended so recently that no session has seen the outcome.
+        """
         namespace, _, name = message.key.partition("/")
         if namespace not in self.waiting:
             return
@@ -165,7 +168,7 @@ class Dependencies(Policy):
             self._trace_chains(self._untraced.pop())
 
     def _is_news(self, name: Name) -> bool:
-        """Return whether jobs wait for this name and its outcome has changed since the last call."""
+        """Return whether some job depends on `name`, and the outcome for `name` has changed since the last call."""
         if name not in self._readers:
             return False
         before = self._read.get(name)
@@ -211,7 +214,10 @@ class Dependencies(Policy):
             self._hold(job, why)
 
     def _obstacle(self, job: Job, origin: Origin, wanted: Dependency, progress: Progress) -> Why | None:
-        """Return why a dependency is not met, or None if it is. Record in `progress` that it was seen or met."""
+        """Return why the dependency `wanted` is not met, or None if it is met.
+
+        Also record in `progress` whether the dependency's job was seen, and whether the dependency was met.
+        """
         found = self._outcomes_for(job, origin, wanted)
         if len(set(found.values())) > 1:
             return messages.AMBIGUOUS(
@@ -249,9 +255,9 @@ class Dependencies(Policy):
         return messages.BEHIND_SUSPENDED.format(job=wanted.target, cause=traced[1])
 
     def _is_leaving(self, name: Name, outcome: str) -> bool:
-        """Return whether to keep waiting for a job that ended without success.
+        """Return whether dependent jobs should keep waiting for the job `name`, although it ended without success.
 
-        It may yet be replaced, or its terminating pods may be saving their work.
+        A deleted job may yet be replaced, and terminating pods may still be saving their work.
         """
         if outcome == COMPLETED or not (outcome == DELETED or self.outcomes.is_terminating(name)):
             return False
@@ -262,7 +268,10 @@ class Dependencies(Policy):
         return self._gone_at[name] <= self._cache.steady() and not self.outcomes.is_terminating(name)
 
     def _outcomes_for(self, job: Job, origin: Origin, wanted: Dependency) -> dict[str, str]:
-        """Return the outcomes of a dependency by kind. Jobs that were deleted before `job` was created do not count."""
+        """Return the outcomes of the jobs that the dependency `wanted` names, by kind.
+
+        A job that was deleted before `job` was created does not count.
+        """
         name = job.namespace, wanted.name
         found = self.outcomes.of(name, with_parts=bool(wanted.kind))
         if name in self._departed:
@@ -332,8 +341,10 @@ class Dependencies(Policy):
                 self._judge(job, Origin(self._cache, job))
 
     def _trace(self, namespace: str, causes: dict[Job, str]) -> dict[Job, tuple[Dependency, str]]:
-        """Return the jobs that wait, directly or not, for a job in `causes`, each with its dependency and the nearest
-        cause.
+        """Find the jobs that wait for a job in `causes`, directly or through other jobs.
+
+        Return a map from each waiting job to a pair: the dependency that blocks the job, and the nearest text in
+        `causes`.
         """
         behind: dict[Job, tuple[Dependency, str]] = {}
         followed: set[tuple[str, str]] = set()  # many jobs can share a name, as the steps of a workflow do
@@ -353,8 +364,8 @@ class Dependencies(Policy):
     def _find_cycles(self, namespace: str) -> dict[Job, Why]:
         """Return the jobs of a namespace that are in a dependency cycle, each with its reason.
 
-        In the graph a job leads to its dependencies, and each dependency to the jobs of its name, so that jobs which
-        share a name do not multiply the edges.
+        The graph has edges from each job to its dependencies, and from each dependency to the jobs with that name.
+        Direct edges between jobs would be too many when many jobs share a name.
         """
         waiting = self.waiting[namespace]
         graph: dict[Job | Dependency, Sequence[Job | Dependency]] = dict(waiting.items())
@@ -375,9 +386,9 @@ class Dependencies(Policy):
         return found
 
     def _hold(self, job: Job, why: Why | None) -> None:
-        """Take a job out of its queue for the reason `why`, or let it in if that is None.
+        """Take a job out of its queue for the reason `why`. If `why` is None, put the job back into its queue.
 
-        A job that was denied its queue is left to `QueueAccess`, which runs next.
+        A job that was denied its queue is not moved here. `QueueAccess` handles that job next.
         """
         job.awaited = why
         if job.named_queue and not job.denial:
@@ -404,16 +415,16 @@ def _is_generated(job: Job) -> bool:
 
 
 def _as_cause(job: Job, why: Why) -> str:
-    """Return a job's obstacle as it is worded for the jobs that wait behind that job."""
+    """Return the reason `why` a job waits, reworded for the messages of other jobs that depend on this job."""
     name, wording = kind_and_name(job)[1], None if why.message is None else messages.AS_CAUSE.get(why.message)
     return f"{name}: {why.sentence}" if wording is None else wording.format(name=name, **why.facts)
 
 
 def _summary(obstacles: list[Why], has_deadline: bool) -> Why:
-    """Return one reason for a job's unmet dependencies.
+    """Return one reason that sums up a job's unmet dependencies.
 
-    It is the first that will not resolve by itself, if any. Otherwise it names one dependency, a suspended one first,
-    and counts the others.
+    If some of the `obstacles` will not resolve by themselves, return the first such obstacle. Otherwise the reason
+    names one dependency and counts the others. A suspended dependency is named in preference.
     """
     for why in obstacles:
         if why.message is not messages.WAITS:

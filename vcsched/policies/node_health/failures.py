@@ -1,8 +1,8 @@
-"""Where pods have failed lately, by node and by the pods' owner. It is not stored, so a new leader learns it again.
+"""Tracks recent pod failures, by node and by the pods' owner. Nothing is persisted, so a new leader starts afresh.
 
-Users control their programs and most reasons for which a kubelet rejects a pod, such as sysctls, AppArmor profiles and
-NUMA alignment. Those only count as failures, and say something about a node only if different jobs have them. A node is
-paused only for rejections that point to the node.
+Users can cause most failures themselves: they control their programs, and most reasons for which a kubelet rejects a
+pod, such as sysctls, AppArmor profiles and NUMA alignment. Such failures count against a node only if different jobs
+have them there. A node is paused only for rejections that the node itself must have caused.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -30,9 +30,10 @@ Owner = tuple[str, str]
 class NodeFailures:
     """The recent pod failures on one node.
 
-    `failed` names the first `REPEATED` jobs whose pods have failed since a pod succeeded, and `unfit` counts the pods
-    that were rejected for lack of resources. The record ends at `expires`. `barred` has the owners whose pods were
-    rejected in two attempts, and which no longer use the node.
+    - `failed`: the jobs whose pods have failed here since a pod last succeeded. At most `REPEATED` are kept.
+    - `unfit`: how many pods the kubelet rejected for lack of resources.
+    - `barred`: the owners whose pods were rejected in two attempts. Their pods no longer use the node.
+    - `expires`: when this record is dropped.
     """
 
     def __init__(self) -> None:
@@ -44,9 +45,9 @@ class NodeFailures:
         self._first_rejected: dict[Owner, float] = {}  # unix times
 
     def rejected(self, task: Task, reason: str, now: float, steady: float) -> None:
-        """Record that the kubelet rejected a pod for a fault of the node, and pause the node.
+        """Record that the kubelet rejected a pod because of a problem of the node, and pause the node.
 
-        One attempt counts once.
+        Several rejections from one attempt of a job count as one.
         """
         first = self._first_rejected.setdefault(_owner(task), now)
         if task.created > first or now - first >= _ATTEMPT_S:
@@ -56,9 +57,10 @@ class NodeFailures:
 
 
 class PodFailures:
-    """Tracks recent pod failures by node (`of_node`) and by the pods' owner (`of_owner`).
+    """Tracks recent pod failures.
 
-    `of_owner` has, for each node, the monotonic time until which the owner's pods avoid it.
+    - `of_node`: the failures on each node, by node name.
+    - `of_owner[owner][node name]`: the monotonic time until which the owner's pods avoid that node.
     """
 
     def __init__(self) -> None:
@@ -88,8 +90,10 @@ class PodFailures:
             record.expires = max(steady, record.pause.until) + MEMORY_S
 
     def succeeded(self, task: Task) -> bool:
-        """Count a pod that has succeeded, and return whether its node had failures. A pause stays, because the pod may
-        not have needed the faulty device."""
+        """Record that a pod has succeeded, and clear the failures of its node. Return whether there were any.
+
+        A paused node stays paused, because the pod may not have needed the faulty device.
+        """
         self.of_owner.get(_owner(task), {}).pop(task.node_name, None)
         record = self.of_node.get(task.node_name)
         if record is None or not record.failed:
@@ -101,7 +105,10 @@ class PodFailures:
         return frozenset(self.of_owner.get(_owner(task), ()) if self.of_owner else ())
 
     def barring(self, task: Task, avoided: frozenset[str]) -> frozenset[str]:
-        """Return the nodes among `avoided` that a pod must not use, because they rejected its owner's pods twice."""
+        """Return the nodes among `avoided` that a pod must not use at all.
+
+        These are the nodes that have rejected pods of the same owner in two attempts.
+        """
         return frozenset([name for name in avoided if self._bars(name, _owner(task))])
 
     def _bars(self, name: str, owner: Owner) -> bool:
@@ -117,9 +124,9 @@ class PodFailures:
 
 
 def _owner(task: Task) -> Owner:
-    """Return a key that a pod shares with its retries.
+    """Return a key that is the same for a pod and for its retries.
 
-    It uses the owner's name, since a JobSet restarts with new Jobs.
+    The key has the owner's name and not its uid, because a JobSet restarts by recreating its Jobs.
     """
     owners = task.pod.metadata.owner_references
     return task.namespace, owners[0].name if owners else task.job_key

@@ -31,9 +31,11 @@ def losses_of(state: ClusterState, node: Node) -> dict[str, list[Task]]:
 
 
 def _of_plugins(state: ClusterState, node: Node) -> dict[str, list[Task]]:
-    """Return a sentence for each device plugin resource of which a node has lost devices, with the pods that use it.
+    """Find the device plugin resources of which a node has lost devices.
 
-    A kubelet leaves an unhealthy device in `capacity`, but removes a vanished one, so usage is compared too.
+    Return a map from a sentence about each loss to the pods that use the resource. A kubelet leaves an unhealthy device
+    in `capacity`, but removes a vanished one. So the allocatable amount is compared with both the capacity and the
+    usage.
     """
     found, status, cells = {}, node.obj.status, state.nodes.cells
     for name, quantity in status.capacity.items():

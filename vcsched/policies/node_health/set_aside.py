@@ -14,8 +14,9 @@ if TYPE_CHECKING:
 def within_limit(faulty: list[Node], nodes: Collection[Node], percent: int) -> set[str]:
     """Return the names of the `faulty` nodes to exclude from scheduling.
 
-    They are at most `percent` of all nodes, and at most `percent` of the nodes with the same kinds of devices. Nodes
-    that are excluded already come first, and those that are out of service anyway are left out.
+    At most `percent` of all nodes are excluded. The same limit applies within each group of nodes that have the same
+    kinds of devices. Nodes that are excluded already are chosen first. Nodes that are cordoned or not ready are never
+    chosen.
     """
     faulty = [node for node in faulty if not outage_of(node)]
     if all(node.health.is_set_aside for node in faulty) and len(faulty) <= ceil(len(nodes) * percent / 100):

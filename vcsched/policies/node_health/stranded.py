@@ -1,8 +1,10 @@
-"""Stranded pods: those on a node that is not ready. Their jobs are told, and pods that allow it are force-deleted.
+"""Handles *stranded* pods: pods on a node that is not ready.
 
-Kubernetes never ends such a pod, because it may still run. A pod stays while it tolerates the outage. The waits are
-measured from this scheduler's own first sight of an outage, so neither a restart nor a wrong clock shortens them. The
-writer reads the node again before it deletes a pod.
+Kubernetes never ends such a pod, because the pod may still run. This module warns the pod's job, and force-deletes the
+pod if the pod allows that. A pod is not deleted while it tolerates the outage.
+
+Waits are measured from the moment when this scheduler first saw the outage. So neither a restart nor a wrong clock
+shortens them. The writer reads the node again before it deletes a pod.
 """
 
 from dataclasses import dataclass
@@ -84,16 +86,20 @@ class StrandedPods(Policy):
         return self._outages[task.node].since
 
     def spared_s(self, task: Task) -> float:
-        """Return how many seconds of its node's outage a pod tolerates before it may be force-deleted; possibly
-        infinity. Evicting the pod would end that protection. The result is 0 if the pod does not allow force
-        deletion."""
+        """Return for how many seconds a pod's node may be down before the pod is force-deleted; possibly infinity.
+
+        Evicting the pod would end this grace time. Return 0 if the pod does not allow force deletion.
+        """
         assert task.node is not None
         outage, has_opted_in = self._outages[task.node], self._has_opted_in(task)
         allows_it = _follows_kueue(task, outage) if has_opted_in is None else has_opted_in
         return _tolerated_s(task, outage) if allows_it and self._could_be_deleted(task) else 0.0
 
     def due_times(self) -> list[float]:
-        """Return the monotonic times of the first check of each down node's pods, and of each force deletion."""
+        """Return the monotonic times at which stranded pods need attention.
+
+        There is one time for the first check of each node that is down, and one for each planned force deletion.
+        """
         times = [
             self._deletion_time(task, outage) for node, outage in self._outages.items() for task in self._pods_on(node)
         ]
@@ -210,9 +216,9 @@ class StrandedPods(Policy):
         return max(outage.since + UNREACHABLE_S, self._cache.steady() + left_s if left_s > 0 else 0.0)
 
     def _could_be_deleted(self, task: Task) -> bool:
-        """Return whether force deletion is possible for a pod at all, given an annotation that allows it.
+        """Return whether a pod could be force-deleted if an annotation allowed it.
 
-        It never is for daemon pods, or for those of a StatefulSet, which guarantees at most one pod of a name.
+        Daemon pods never can. Nor can the pods of a StatefulSet, which guarantees at most one pod of each name.
         """
         is_stateful = any(owner.kind == "StatefulSet" for owner in task.pod.metadata.owner_references)
         return not (is_stateful or podflags.is_daemon(task.pod) or self._cache.options.force_delete == "never")

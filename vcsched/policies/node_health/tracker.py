@@ -26,11 +26,12 @@ _EXPIRY_S: Final = 60.0  # how often old failures are dropped
 
 
 class NodeHealth(Policy):
-    """Tracks node faults and planned maintenance, and keeps `Node.health` up to date.
+    """Tracks bad nodes and planned maintenance, and keeps `Node.health` up to date.
 
-    `marked` has the nodes that are not `HEALTHY`, and `starts` the sorted start times of their maintenance.
-    `next_change` is the unix time at which the result of `runs_into` changes for some pod that was checked since
-    `refresh`.
+    - `marked`: the nodes that are not `HEALTHY`, by name.
+    - `starts`: the start times of all maintenance windows, sorted.
+    - `next_change`: the next unix time at which `runs_into` will give another result. Only the pods that were checked
+      since the last `refresh` count.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -56,7 +57,10 @@ class NodeHealth(Policy):
 
     @override
     def node_changed(self, node: Node, *, is_gone: bool = False) -> None:
-        """Note a change of a node. A cordon or a reboot clears its failures, since that is how nodes are repaired."""
+        """Note that a node has changed.
+
+        A cordon or a reboot clears the node's recorded pod failures, since that is how nodes are repaired.
+        """
         self.unread[node.name] = None
         if node.name in self.failures.of_node and (is_gone or outage_of(node)):
             del self.failures.of_node[node.name]
@@ -86,14 +90,17 @@ class NodeHealth(Policy):
         return Exposure(failed_on, self.failures.barring(task, failed_on), self.runs_into(task), may_outlast)
 
     def avoided_rows(self, exposure: Exposure) -> list[int]:
-        """Return the rows of the nodes that a pod with this exposure should avoid: faulty ones, and where it failed."""
+        """Return the rows of the nodes that a pod should avoid: all bad nodes, and the nodes in
+        `exposure.failed_on`.
+        """
         nodes = self._state.nodes_by_name
         rows = [node.row for node in self.marked.values() if node.health.fault]
         return rows + [nodes[name].row for name in exposure.failed_on if name in nodes]
 
     def runs_into(self, task: Task) -> float:
-        """Return the start time of the latest maintenance before which a pod could not finish if it started now, or
-        -inf.
+        """Return the unix time at which a maintenance would interrupt a pod that starts now.
+
+        If several maintenances would, return the latest start. If none would, return -inf.
         """
         if not self.starts:
             return -inf
@@ -104,7 +111,10 @@ class NodeHealth(Policy):
         return self.starts[passed - 1] if passed else -inf
 
     def allowed_s(self, task: Task) -> float:
-        """Return the longest run time with which a pod would end before the maintenance that it runs into, or 0."""
+        """Return the longest run time, in seconds, with which a pod would end before the maintenance from `runs_into`.
+
+        Return 0 if no run time is short enough, or if there is no such maintenance.
+        """
         return max(0.0, self.runs_into(task) - self._now - MARGIN_S)
 
     def version(self) -> object:
@@ -113,17 +123,19 @@ class NodeHealth(Policy):
         return (tuple(self.starts), state.global_version, state.lengths.credit_changes) if self.starts else None
 
     def needed_s(self, task: Task) -> float:
-        """Return how long a node must stay up for a pod to be placed there before a maintenance.
+        """Return how many seconds must be left before a node's maintenance for a pod to be placed on that node.
 
-        That is the pod's run time plus a margin, which a nominated pod may spend waiting for its victims. It is 0 for a
-        service, and the configured lead time if the run time is unknown.
+        - A pod with a known run time: the run time plus a margin. A nominated pod needs no margin, since it may have
+          spent the margin waiting for its victims.
+        - A service: 0.
+        - Any other pod: the configured lead time.
         """
         if (length_s := self.length_s(task)) is None:
             return 0.0 if task.work_kind == SERVICE else self.policy.maintenance_lead_s
         return length_s if task.nominated else length_s + MARGIN_S
 
     def length_s(self, task: Task) -> float | None:
-        """Return a pod's declared run time, or None. A service has none, whatever it says."""
+        """Return a pod's declared run time, or None. Return None for a service, even if it declares a run time."""
         return None if task.work_kind == SERVICE else self._state.lengths.declared_s(task)
 
     # ------------------------------------------------------------------ nodes

@@ -1,7 +1,8 @@
-"""Applies the time limits of queues to jobs before each session. While no Queue has one, nothing is counted or written.
+"""Applies the time limits of queues to jobs before each session.
 
-A session sees only `Task.limit_s`, as a declared run time. A run is warned, then stopped, and its further pods do not
-start. Simulations only count: they end pods by `Task.limit_s` themselves.
+A job that nears its limit is warned. At the limit it is stopped, and no further pod of that `Run` starts. A session
+sees only `Task.limit_s`, which counts as a declared run time. A simulation only computes `Task.limit_s` here, and ends
+the pods itself. While no Queue has a time limit, nothing is counted or written.
 """
 
 from math import inf
@@ -35,8 +36,10 @@ _OFF: Final = QueueTimes()
 class TimeLimits(Policy):
     """Enforces the default and maximum run times of queues on their jobs.
 
-    `times` caches the settings of the queues that have any, until `ClusterState.global_version` changes. The clock of a
-    run without pods, as of a suspended job, is saved by the run's key; the oldest are dropped.
+    `times` caches the settings of each queue that has some, until `ClusterState.global_version` changes.
+
+    When a `Run` has no pods left, as in a suspended job, its clock is saved under the run's key. The oldest saved
+    clocks are dropped.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -131,7 +134,7 @@ class TimeLimits(Policy):
         self._show(job, limits)
 
     def _divide(self, job: Job) -> dict[str, list[Task]]:
-        """Group a job's pods into runs, which share one clock, by run key.
+        """Group a job's pods by the `Run` whose time limit they share. Return the groups by run key.
 
         Pods that are or may be services are left out.
         """
@@ -147,7 +150,7 @@ class TimeLimits(Policy):
         return found
 
     def _array_task(self, task: Task) -> str:
-        """Return a run key suffix that identifies a pod's index in its array job; "" if the pod is in no array."""
+        """Return the suffix that gives each index of an array job its own run key; "" if the pod is in no array."""
         if (index := task.pod.metadata.annotations.get(keys.COMPLETION_INDEX)) is not None:
             return f" {index}"
         summary = self._summary(task)
@@ -159,10 +162,10 @@ class TimeLimits(Policy):
         return None if owner is None else owner.summary
 
     def _limit_s(self, tasks: list[Task], times: QueueTimes) -> float:
-        """Return the time limit for a run's pods.
+        """Return the time limit in seconds for the pods of one `Run`. `times` has the queue's settings.
 
-        It is the queue's maximum if the run has a deadline of its own. Otherwise it is the queue's default or, up to
-        the maximum, the run's estimate if that is longer.
+        If the pods or their workload have a deadline, the limit is the queue's maximum. Otherwise the limit is the
+        queue's default or the pods' run time estimate, whichever is longer. It never exceeds the maximum.
         """
         summary = self._summary(tasks[0])
         if (summary is not None and summary.limit_s) or any(task.pod.spec.active_deadline_seconds for task in tasks):
@@ -220,7 +223,10 @@ class TimeLimits(Policy):
                 del self._parked[next(iter(self._parked))]
 
     def _show(self, job: Job, limits: dict[Task, float]) -> None:
-        """Set `Task.limit_s`, and hold back or release the pods for which it becomes or was 0."""
+        """Set `Task.limit_s` of a job's pods from `limits`.
+
+        A pod with the limit 0 may not start, so a pod is reread when its limit changes to or from 0.
+        """
         for task in list(job.tasks.values()):
             before, task.limit_s = task.limit_s, limits.get(task)
             if (before is None) != (task.limit_s is None):

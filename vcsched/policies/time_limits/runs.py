@@ -1,7 +1,7 @@
-"""A run is what has one clock and one time limit: a job, a task of an array, or a notebook's session.
+"""A *run* is the unit to which one time limit applies: a job, one task of an array, or a notebook's session.
 
-The clock advances while any of its pods is on a node. One pod carries its state in the condition `RUN_TIME`, which
-users cannot write, so that the next scheduler goes on counting.
+A run's clock advances while any of its pods is on a node. The clock's state is stored on one pod, in the condition
+`RUN_TIME`, so that counting continues after a scheduler restart. Users cannot write that condition.
 """
 
 import re
@@ -25,7 +25,10 @@ _WARNED: Final = "Warned"
 
 
 class Record(NamedTuple):
-    """The state of a run that is stored in a pod condition. `before_s` is the run time before that pod started."""
+    """The state of a `Run`, as stored in a condition of one of its pods.
+
+    `before_s` is the time that the run had used before this pod started.
+    """
 
     before_s: int
     allowed_s: int
@@ -44,7 +47,8 @@ class Record(NamedTuple):
 class Run:
     """The clock and time limit of one job, array task or notebook session.
 
-    `allowed_s` is how long it may run in all, which can exceed a limit that was lowered while it ran.
+    `allowed_s` is the total run time that is allowed. It can exceed the queue's limit if that limit was lowered during
+    the run.
     """
 
     def __init__(self) -> None:
@@ -102,9 +106,9 @@ class Run:
         return min(NOTICE_S, self.allowed_s / 10)
 
     def warn(self, now: float) -> None:
-        """Record that the warning was sent.
+        """Record that the warning about the time limit was sent.
 
-        If it is late, extend the limit to leave at least half the warning period.
+        If the warning is late, extend the limit, so that at least half of the warning period remains.
         """
         self.is_warned = True
         self.allowed_s = max(self.allowed_s, float(round(self.used_s(now) + self.warning_s() / 2)))
@@ -116,8 +120,9 @@ class Run:
         return max(1.0, float(round(self.left_s(now) + _age_s(task, now))))
 
     def unwritten(self, tasks: list[Task], now: float) -> tuple[Task, Record] | None:
-        """Return a pod and the record of the run's state to write on it; None if one of `tasks` has it or none is
-        needed.
+        """Return the `Record` of this run that still has to be written, together with the pod to write it on.
+
+        Return None if one of `tasks` has the current record already, or if no record is needed.
         """
         carriers = [task for task in tasks if is_on_node(task) == self.is_running]
         found: tuple[Task, Record] | None = None

@@ -1,7 +1,8 @@
-"""Ends the pods that have the condition `STOPPED`. `limits` writes it for time limits, and the history for idle GPUs.
+"""Ends the pods that have the condition `STOPPED`.
 
-The controller `stop` gives such a pod a deadline that has passed, so that its log stays. The scheduler has no
-permission to do that, and deletes the pod if the controller does not act.
+`limits` writes that condition for time limits, and the history writes it for idle GPUs. The controller `stop` then
+gives the pod a deadline that has passed, which ends the pod but keeps its log. The scheduler has no permission to set a
+deadline. It deletes the pod if the controller does not act.
 """
 
 import logging
@@ -25,9 +26,9 @@ CONTROLLER_S: Final = 60.0
 
 
 class Marking(NamedTuple):
-    """The first phase of stopping a pod: the condition `STOPPED` is sent, but not yet visible.
+    """The first phase of stopping a pod: the condition `STOPPED` was sent, but the watch has not shown it yet.
 
-    It is resent at `due`.
+    The condition is sent again at `due`.
     """
 
     due: float

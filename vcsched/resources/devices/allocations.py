@@ -1,9 +1,10 @@
-"""Allocations: which devices count as used, from the choice of a node until the claim is deallocated.
+"""Tracks which devices count as used, from the choice of a node until the claim is deallocated.
 
-A claim holds the devices in its status, or those that were chosen for it and are not written yet. Filters do not see
-the devices of a claim whose pods are all being evicted, as they do not see the pods' host ports. A pod may be pipelined
-on such devices, but is never bound to them: they are free only once the claim's status says so. Until then the claim
-takes no new pod: the replacement of a victim would keep it allocated, and be evicted in turn.
+A claim holds the devices in its status. Before the status is written, the claim holds the devices chosen for it.
+
+If all pods of a claim are being evicted, filters treat the claim's devices as free, like the pods' host ports. A pod
+may be pipelined onto such devices. But the pod is bound only once the claim's status shows the deallocation. Until then
+no new pod may use the claim. Otherwise a victim's replacement would keep the claim allocated, and be evicted too.
 """
 
 import hashlib
@@ -84,7 +85,10 @@ class Allocations:
                     last = pool
 
     def seat(self, own: PodClaims, seat: int) -> None:
-        """Record a pod's new `seat` in its claims: OFF (no node), VISIBLE, or HIDDEN from filters as a victim."""
+        """Record in a pod's claims whether the pod is on a node.
+
+        `seat` is OFF (no node), VISIBLE (on a node), or HIDDEN (on a node, but hidden from filters as a victim).
+        """
         before, own.seat = own.seat, seat
         for claim in own.claims:
             self.count(claim, before, seat)
@@ -99,13 +103,13 @@ class Allocations:
     # ------------------------------------------------------------------ claims that are about to be deallocated
 
     def left(self, task: Task, own: PodClaims) -> None:
-        """Record that a bound pod has ended or is gone."""
+        """Note that a bound pod has ended or is gone, so its claims `own` may soon be deallocated."""
         for claim in own.claims:
             if claim.allocated and not claim.visible:
                 self._vacated.setdefault(task.pod.spec.node_name, {})[claim] = self._steady()
 
     def expire(self) -> None:
-        """Forget vacated claims that were deallocated, are in use again, or are overdue."""
+        """Stop tracking the claims of departed pods once these claims are deallocated, in use again, or overdue."""
         oldest = self._steady() - DEALLOCATION_S
         for name, claims in list(self._vacated.items()):
             left = {claim: at for claim, at in claims.items() if claim.allocated and not claim.visible and at > oldest}
@@ -115,8 +119,10 @@ class Allocations:
                 del self._vacated[name]
 
     def hide_vacated(self, node: Node, hidden: bool) -> bool:
-        """Set whether filters treat as free the devices that a node's former pods still hold; return whether it has
-        any. Otherwise a preemptor would evict another pod between its victim's end and the deallocation.
+        """Set whether filters treat devices as free that are still allocated to pods which have left a node.
+
+        Return whether the node has such devices. If they counted as used, a preemptor would evict another pod in the
+        time between its victim's end and the deallocation.
         """
         for claim in self._vacated.get(node.name, ()):
             claim.is_vacated = hidden
@@ -126,7 +132,10 @@ class Allocations:
     # ------------------------------------------------------------------ choosing
 
     def choose(self, task: Task, node: Node, *, to_bind: bool) -> None:
-        """Pick devices on a node for a pod's unallocated claims, and hold all its claims for it. Raises `Refused`."""
+        """Pick devices on a node for a pod's unallocated claims, and add the pod to the `holders` of all its claims.
+
+        Raises `Refused`.
+        """
         own = task.devices
         assert own is not None
         claims = [claim for claim in own.claims if not claim.is_extended]
@@ -156,10 +165,11 @@ class Allocations:
             self._await_deallocation(task, node, {device.pool for devices in picks for _, device, _ in devices})
 
     def _await_deallocation(self, task: Task, node: Node, pools: set[Pool]) -> None:
-        """Keep new pods from using the claims whose deallocation a pipelined pod waits for.
+        """Keep new pods from using the claims that must be deallocated before the pipelined `task` can start.
 
-        These are the claims of terminating pods in `pools`, unless the pod's own job uses them. The pool decides and
-        not the device, because devices of one pool may share counters.
+        These are the claims of the node's terminating pods that have a device in `pools`. A claim is left out if a
+        pending pod of the task's own job uses it. Whole pools are compared, because the devices of one pool may share
+        counters.
         """
         awaited = [
             claim
@@ -172,10 +182,10 @@ class Allocations:
             _count_awaiting(awaited, 1)
 
     def _allocate(self, specs: Sequence[Spec], node: Node, to_bind: bool) -> list[list[Pick]]:
-        """Pick devices for a pod that is bound now, or else pipelined.
+        """Pick devices for a pod. `to_bind` says whether the pod will be bound now; otherwise it is pipelined.
 
-        A pipelined pod may have the devices of pods that are leaving the node. If those do not suffice it overcommits
-        devices, as it may other resources: whether a pod fits is decided by the filters.
+        A pipelined pod may get the devices of pods that are leaving the node. If that is not enough, devices are
+        overcommitted, as other resources can be. The filters decide whether a pod fits, not this method.
         """
         if not all(option.class_name in self._inventory.classes for spec in specs for option in spec.options):
             raise Refused("a device class does not exist")
@@ -203,7 +213,10 @@ class Allocations:
         *,
         as_if_empty: bool = False,
     ) -> list[list[Pick]] | None:
-        """Run the allocator on a node, assuming that each claim in `assumed` holds the devices given there."""
+        """Run the allocator for `specs` on a node.
+
+        For this search, each claim in `assumed` is treated as holding the devices that `assumed` lists for it.
+        """
         inventory, before = self._inventory, [(claim, claim.held) for claim in assumed]
         for claim, held in assumed.items():
             self._hold(claim, held)
@@ -216,11 +229,11 @@ class Allocations:
                 self._hold(claim, held)
 
     def claims_of(self, task: Task) -> Sequence[ResourceClaim]:
-        """Return the claims that are held for a pod."""
+        """Return the claims that `choose` has reserved for a pod."""
         return self._chosen.get(task.uid, ("", ()))[1]
 
     def release(self, task: Task) -> None:
-        """Undo `choose`, because the pod is bound or does not get its node."""
+        """Undo `choose`. Call this when the pod is bound, or when it will not get the node after all."""
         job_key, claims = self._chosen.pop(task.uid, ("", None))
         if claims is None:
             return
@@ -238,7 +251,7 @@ class Allocations:
             del self.jobs[job_key]
 
     def drop_unless_held(self, claim: ResourceClaim) -> None:
-        """Drop the devices chosen for a claim, unless a pod still holds the claim or it is being written."""
+        """Drop the devices that were chosen for a claim, unless the claim still has `holders` or a write in flight."""
         if claim.choice is not None and not claim.holders and not claim.is_writing:
             claim.choice = None
             self.sync(claim)
@@ -246,7 +259,10 @@ class Allocations:
             self._devices.drop_if_unused(claim)
 
     def is_stranded(self, claim: ResourceClaim, tasks: dict[str, Task]) -> bool:
-        """Return whether a claim is allocated and reserved only for our pods that wait for a node."""
+        """Return whether a claim is allocated although no pod on a node uses it.
+
+        That is so if the claim is reserved for at least one pod, and all such pods are pending tasks in `tasks`.
+        """
         consumers = [tasks.get(consumer.uid) for consumer in claim.status.reserved_for]
         if claim.status.allocation is None or not consumers or claim.holders:
             return False
@@ -259,7 +275,9 @@ def seat_of(task: Task) -> int:
 
 
 def served_on(node: Node, backed: tuple[Backed, ...]) -> tuple[Backed, ...]:
-    """Return the extended resources that need a claim on this node."""
+    """Return the entries of `backed` that need a ResourceClaim on this node, because no device plugin there serves
+    them.
+    """
     return tuple([each for each in backed if not has_plugin(node, each.resource)]) if backed else ()
 
 

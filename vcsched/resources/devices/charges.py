@@ -1,8 +1,8 @@
 """Computes what pods are charged for DRA devices, whether they use claims or extended resources (spec 05 §10).
 
-An allocated claim is charged the weights of its devices. An unallocated one has a lower and an upper bound, which
-follow from all devices of its classes, whatever its selectors are. The pods that share a claim divide its charge, so
-that it counts once.
+An allocated claim is charged the weights of its devices (see `weights`). For an unallocated claim, the charge has a
+lower and an upper bound. The bounds are computed from all devices of the claim's classes, and ignore the claim's
+selectors. Pods that share a claim divide its charge, so that the claim counts once.
 """
 
 from collections import Counter
@@ -53,7 +53,9 @@ class Charges:
         self._cluster_state.held.outdated.update(dict.fromkeys(claim.users.values()))
 
     def follow(self, claim: ResourceClaim) -> None:
-        """Call `outdate` for a claim whose devices have changed, if that can change a charge."""
+        """Note that a claim's devices have changed. If the charge of any pod depends on them, call `outdate` for the
+        claim.
+        """
         if len(claim.users) > 1 or any(
             (user.devices is not None and user.devices.varies) or user.request.types is not None
             for user in claim.users.values()
@@ -61,7 +63,10 @@ class Charges:
             self.outdate(claim)
 
     def of(self, task: Task) -> Charge:
-        """Return a pod's charge for DRA devices, and record in `varies` whether it depends on which devices it gets."""
+        """Return a pod's charge for DRA devices.
+
+        Also set `PodClaims.varies` to whether the charge depends on which devices the pod gets.
+        """
         own = task.devices
         assert own is not None
         own.varies = False
@@ -84,8 +89,10 @@ class Charges:
         return all_of([*parts, *[_as_requested(task, each) for each in own.backed if each not in served]]).most
 
     def for_extended(self, asked: Mapping[str, float]) -> Amounts:
-        """Return the charge for the DRA-backed extended resources in `asked`, under every resource name of their
-        classes. A resource that a device plugin serves on some node is left out.
+        """Return the charge for the extended resources in `asked` that a DeviceClass backs.
+
+        A DeviceClass can have several resource names, and the amount is charged under each name. An extended resource
+        is left out if a device plugin serves it on any node.
         """
         if self._inventory.counts_requests:
             return {}
@@ -96,9 +103,10 @@ class Charges:
     # ------------------------------------------------------------------ claims
 
     def _share_of(self, claim: ResourceClaim, task: Task) -> Charge:
-        """Return a pod's part of a claim's charge.
+        """Return the share of a claim's charge that one pod pays.
 
-        For a pending pod the upper bound is the whole charge, unless its own job already pays all of it.
+        For a pending pod, the upper bound is the claim's whole charge, unless the pod's job pays the whole charge
+        already.
         """
         assert task.devices is not None
         if claim.spec is None:
@@ -118,9 +126,9 @@ class Charges:
         return Charge(part, whole.most if task.status == PENDING and not is_paid else part)
 
     def _unpaid_by_queue(self, claim: ResourceClaim, task: Task, node: Node) -> Charge:
-        """Return the part of an allocated claim's charge that a pending pod's queue does not pay yet.
+        """Return how much of an allocated claim's charge is not yet paid by the queue of the pending `task`.
 
-        The queue's limit must cover that whole part, because the pods of other queues may end first.
+        The queue's limit must cover all of this amount, because the claim's pods in other queues may end first.
         """
         whole, jobs = self._of_claim(claim, node.name), self._cluster_state.jobs
         if len(claim.users) == 1 or task.job is None:
@@ -132,7 +140,7 @@ class Charges:
     def _of_claim(self, claim: ResourceClaim, node_name: str) -> Charge:
         """Return a claim's charge.
 
-        If some of its devices are no longer published, it is at least what the claim requests.
+        If some of the claim's devices are no longer published, the charge is at least what the claim requests.
         """
         if claim.spec is None:
             return NO_CHARGE
@@ -150,7 +158,10 @@ class Charges:
         return exactly(self._offers.amounts([item for each in found for item in _counted(*each)], plugins))
 
     def _of_extended(self, task: Task) -> Charge:
-        """Return what a pod takes for its extended resources, which a device plugin may serve on some nodes."""
+        """Return a pod's charge for its DRA-backed extended resources.
+
+        On some nodes, a device plugin may serve these resources instead of DRA.
+        """
         own, node = task.devices, task.node
         assert own is not None
         parts = []
@@ -181,7 +192,8 @@ class Charges:
     def _of_spec(self, spec: Spec, *, is_allocated: bool) -> Charge:
         """Return the least and the most that a claim with this spec is charged.
 
-        If its classes have no devices now, it is charged only if `is_allocated`, for what the spec requests.
+        The spec's classes may have no devices at present. An allocated claim is then charged what the spec requests,
+        and an unallocated claim nothing.
         """
         if self._version != self._inventory.charges_version:
             self._version = self._inventory.charges_version
@@ -249,8 +261,11 @@ def _numbered_payers(claim: ResourceClaim) -> dict[Task, int]:
 def _payers(users: Collection[Task]) -> list[Task]:
     """Return the pods among which a shared claim's charge is divided.
 
-    They are the users that hold resources; failing that, those that are terminating on nodes; failing that, the pending
-    ones.
+    The result is the first of these groups of `users` that is not empty:
+
+    - the pods that hold resources;
+    - the pods that are terminating on nodes;
+    - the pending pods.
     """
     return (
         [user for user in users if CHARGED[user.status]]
@@ -260,7 +275,9 @@ def _payers(users: Collection[Task]) -> list[Task]:
 
 
 def _part(amount: float, number: int, count: int) -> float:
-    """Return part `number` of an amount that is split into `count` nearly equal parts, which add up exactly."""
+    """Split `amount` into `count` nearly equal parts that add up exactly, and return the part with the index
+    `number`.
+    """
     grain = _MEBIBYTE if amount >= count * _MEBIBYTE and not amount % _MEBIBYTE else 1.0
     each, rest = divmod(amount // grain, count)
     return (each + (number < rest)) * grain

@@ -1,9 +1,10 @@
-"""Writes of resource claims: allocation and reservation before a bind, and deallocation if the bind never happens.
+"""Writes ResourceClaims: allocates and reserves them before a bind, and deallocates them if the bind never happens.
 
-A claim has one write under way at a time, which reserves it for all pods that wait for it by then. Kubernetes
-deallocates a claim when its pods end, but not while a pod that it is reserved for is pending. That is left behind by a
-failed bind, or by a scheduler that stopped between the write and the bind. Such a pod is first tried with the devices
-that it has. If it is still pending after `STRANDED_S`, the claim is deallocated (spec 07 §12.2).
+Each claim has at most one write in flight. The write reserves the claim for all pods that are waiting for it.
+
+Kubernetes deallocates a claim when its pods end, but not while the claim is reserved for a pending pod. A failed bind
+leaves a claim in that state. So does a scheduler that stops between the write and the bind. The pod is first tried with
+the devices that it has. If the pod is still pending after `STRANDED_S`, the claim is deallocated (spec 07 §12.2).
 """
 
 import logging

@@ -40,9 +40,9 @@ type Reference = tuple[str, str, Spec | None]
 class Devices:
     """The DRA state of the cluster: the device inventory, and the claims and templates by "namespace/name".
 
-    `outdated` has the pods whose request or claims may have changed, until the handlers read them again. `changed` has
-    the claims that may have to be written or deallocated. With `is_simulated`, no controller creates or deallocates
-    claims, so both are assumed to happen at once.
+    - `outdated`: the pods that the handlers must reread, because their request or claims may have changed.
+    - `changed`: the claims that may have to be written or deallocated.
+    - `is_simulated`: no controller runs, so claims are assumed to be created and deallocated at once.
     """
 
     def __init__(self, accounting: Accounting, steady: Callable[[], float]) -> None:
@@ -77,9 +77,10 @@ class Devices:
         return fits
 
     def defers(self, task: Task, need: DeviceNeed) -> bool:
-        """Return whether a pod must wait for the next session to have its claims evaluated.
+        """Return whether the evaluation of a pod's claims is postponed to the next session.
 
-        It must if no result is cached for its need, and its namespace has used up this session's search budget.
+        That happens if no result is cached for `need`, and the pod's namespace has used up its search budget for this
+        session.
         """
         return self.turns.is_over(task.namespace) and need not in self._fits and not self.is_simulated
 
@@ -88,14 +89,17 @@ class Devices:
         return free_devices(self, task)
 
     def expects_claims_of(self, task: Task) -> bool:
-        """Return whether a pod may be placed before its claims are created: in a simulation, or as the placeholder of a
-        gang's lost or later pod."""
+        """Return whether a pod may be placed although its claims are not created yet.
+
+        That is allowed in a simulation, and for placeholders.
+        """
         return self.is_simulated or _is_placeholder(task.uid)
 
     def begin_session(self) -> None:
-        """Expire vacated claims and reset the namespaces' search budgets.
+        """Prepare for a session: expire the claims of departed pods, and reset the search budgets of the namespaces.
 
-        The first call also starts checking reserved claims for deallocation, which a standby must leave to the leader.
+        The first call also starts the checks for reserved claims that must be deallocated. Only the leader may run
+        these checks, and a standby scheduler never calls this method.
         """
         self.allocations.expire()
         self._cluster_state.changes += self.turns.begin_session()  # deferred pods are retried on any change
@@ -115,7 +119,7 @@ class Devices:
             self.retry(self.users.values())
 
     def retry(self, tasks: Iterable[Task]) -> None:
-        """Invalidate the shapes of these pods, and have those that wait tried again."""
+        """Invalidate the shapes of these pods, so that the next session tries the pending ones again."""
         for task in tasks:
             task.match_version = -1
             if task.status == PENDING and task.job is not None:
@@ -134,8 +138,11 @@ class Devices:
         return found
 
     def basis(self, task: Task) -> tuple[list[Reference], list[tuple[str, str]]] | None:
-        """Return a pod's references to claims, and its extended resources with the classes that back them. None if it
-        has neither."""
+        """Return the inputs from which a pod's `PodClaims` are built, or None if the pod uses no DRA devices.
+
+        The inputs are two lists: the pod's references to claims, and (extended resource, DeviceClass that backs it)
+        pairs.
+        """
         if task.is_stray:  # or it would take a part of the charge of a shared claim from the pods that run
             return None
         backing, asked = self.inventory.backing, task.form.as_asked().request.by_name
@@ -245,7 +252,10 @@ class Devices:
         return claim
 
     def extended_claim(self, task: Task, name: str, spec: Spec) -> ResourceClaim:
-        """Return the claim for a pod's extended resources, which the scheduler creates unless it exists."""
+        """Return the claim `name` for a pod's extended resources, and start tracking it.
+
+        The claim need not exist in the API yet; the scheduler creates it later.
+        """
         claim = self._claim(task.namespace, name)
         claim.spec = spec
         self._own(claim, task.uid)
@@ -339,7 +349,10 @@ def _is_placeholder(uid: str) -> bool:
 
 
 def _share(result: DeviceResult) -> Share | None:
-    """Return the share of an allocation result. One whose amounts cannot be read holds the whole device."""
+    """Return the capacities that an allocation result consumes of a shared device; None if it takes the whole device.
+
+    A result with invalid amounts counts as taking the whole device.
+    """
     try:
         consumed = sorted((name, amounts.amount(value)) for name, value in result.consumed_capacity.items())
     except QuantityError:

@@ -25,11 +25,13 @@ TIMED_OUT = "timed out trying to allocate devices"
 
 
 class Fits:
-    """Cache of allocator results for one `DeviceNeed`, by node.
+    """Cache of allocator results for one `DeviceNeed`, by node row.
 
-    Key: the node's row. Value: an index into `refusals`, 0 if the claims fit, and the score of the alternatives that
-    were chosen. A row is invalidated by `Inventory.versions`. If the need can use pools that span several nodes, all
-    rows are invalidated by `Inventory.wide_version`.
+    - `outcomes[row]`: an index into `refusals`; 0 if the claims fit.
+    - `scores[row]`: the score of the request alternatives that were chosen.
+
+    A row is invalidated by `Inventory.versions`. If the need can use pools that span several nodes, all rows are
+    invalidated by `Inventory.wide_version`.
     """
 
     def __init__(self, cluster_state: ClusterState, inventory: Inventory) -> None:
@@ -75,7 +77,7 @@ class Fits:
     def refresh(self, need: DeviceNeed, rows: IntArray) -> None:
         """Recompute the outdated results among `rows`.
 
-        Nodes that reach the same multi-node devices share one search.
+        If the need can use devices that span several nodes, nodes with access to the same devices share one search.
         """
         inventory, versions = self._inventory, self._versions(need)
         stale = rows[self._seen[rows] != versions[rows]]

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 
 class HeldDevices(HeldResource):
-    """The devices of resource claims, also of those that the scheduler makes for extended resources."""
+    """The devices of ResourceClaims as a held resource. This includes the claims made for extended resources."""
 
     name = DEVICES
     handlers: ClassVar[Mapping[type[Object], Handler]] = {

@@ -32,8 +32,8 @@ log = logging.getLogger(__name__)
 class _Members:
     """The devices of one class, by pool.
 
-    `wide` has the pools that span several nodes, and `failing` the pools for which a selector of the class gives an
-    error.
+    - `wide`: the pools that span several nodes.
+    - `failing`: the pools for which a selector of the class gives an error.
     """
 
     def __init__(self) -> None:
@@ -58,13 +58,17 @@ class _Members:
 class Inventory:
     """The DRA devices of the cluster: device classes and taint rules by name, and pools by driver and name.
 
-    `backing` maps extended resources to their device classes. `offered` has what each node offers beyond its
-    allocatable resources. If `counts_requests` is set, pods are charged for what their claims name, as in Volcano.
+    - `backing`: maps each extended resource to the device class that backs it.
+    - `offered`: what each node offers beyond its allocatable resources.
+    - `counts_requests`: if set, pods are charged for what their claims request, as in Volcano.
 
-    Five counters invalidate caches. `version` grows when slices, classes or nodes change. `classes_version` grows when
-    a class changes in a way that affects pods. `wide_version` grows when the usage of a pool that several nodes share
-    changes. `freed` grows with every change that may let a pending pod start. `charges_version` grows when the possible
-    charges of pending pods change.
+    Five counters invalidate caches. Each grows on these events:
+
+    - `version`: a slice, class or node changes.
+    - `classes_version`: a class changes in a way that affects pods.
+    - `wide_version`: the usage of a pool that spans several nodes changes.
+    - `freed`: any change that may let a pending pod start.
+    - `charges_version`: the possible charges of pending pods change.
     """
 
     def __init__(self, cluster_state: ClusterState) -> None:
@@ -120,7 +124,7 @@ class Inventory:
             self._outdated_pools[pool] = None
 
     def set_taint_rule(self, name: str, rule: TaintRuleSpec | None) -> None:
-        """Add, replace or (None) remove a DeviceTaintRule."""
+        """Add or replace a DeviceTaintRule. If `rule` is None, remove it."""
         before = self.taint_rules.pop(name, None)
         if rule is not None:
             self.taint_rules[name] = rule
@@ -146,7 +150,9 @@ class Inventory:
         return pool
 
     def used(self, pool: Pool, *, is_freed: bool) -> None:
-        """Invalidate what depends on a pool's usage. `is_freed`: devices became free for good."""
+        """Invalidate the cached results that depend on a pool's usage. Pass `is_freed` if devices were released for
+        good.
+        """
         state = self._cluster_state
         if not pool.slices:
             self._outdated_pools[pool] = None
@@ -228,10 +234,10 @@ class Inventory:
         return nodes
 
     def _failed(self, pool: Pool, error: BaseException) -> None:
-        """Mark a pool whose processing raised an error, so that nothing is allocated from it.
+        """Mark a pool whose processing raised an error, so that no device is allocated from the pool.
 
-        If the pool belongs to a node, that node is taken out of scheduling and the pool is retried. Any other pool is
-        read again at its next change.
+        If the pool belongs to one node, that node is taken out of scheduling, and the pool is retried. Any other pool
+        is not read again until it changes.
         """
         pool.flaw = f"could not be read ({type(error).__name__})"
         state = self._cluster_state

@@ -31,7 +31,8 @@ class Needs:
     def of(self, task: Task) -> DeviceNeed:
         """Return what a pod's claims require of a node now.
 
-        A claim that only this pod uses counts as unallocated until its allocation is written.
+        If only this pod uses a claim, the claim counts as unallocated until its allocation is written to the API
+        server.
         """
         own = task.devices
         assert own is not None

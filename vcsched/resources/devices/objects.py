@@ -36,7 +36,11 @@ def device_objects(state: ClusterState) -> Iterator[Object]:
 
 
 def claim_objects(state: ClusterState) -> Iterator[ResourceClaim]:
-    """Yield the ResourceClaims that no pod owns, and those that bound pods use with their devices."""
+    """Yield the ResourceClaims for a dump or a recording.
+
+    A claim that a pod owns is included only if it is allocated and a bound pod uses it. Other claims are always
+    included.
+    """
     for claim in state.part(Devices).claims.values():
         allocation, is_in_use = claim.status.allocation, any(user.node_name for user in claim.users.values())
         if not claim.exists or claim.spec is None or (claim.owner and not (allocation and is_in_use)):
@@ -51,8 +55,10 @@ def claim_objects(state: ClusterState) -> Iterator[ResourceClaim]:
 
 
 def without_configuration(obj: Object) -> Object:
-    """Return an object without the parameters for device drivers, which may hold secrets, and a claim without its
-    allocation."""
+    """Return a copy of an object without the parameters for device drivers, which may hold secrets.
+
+    A claim also loses its allocation.
+    """
     if isinstance(obj, DeviceClass):
         return replace(obj, spec=replace(obj.spec, config=()))
     if isinstance(obj, ResourceClaimTemplate):

@@ -1,8 +1,12 @@
 """Turns the DRA devices of nodes into resource names and amounts.
 
-The devices of a class are the resource `deviceclass/<class>`, and also every extended resource that the class backs.
-A capacity is the resource `<capacity>.deviceclass/<class>` if devices are shared by it, or a queue names it. Amounts
-are upper bounds, and the allocator decides.
+The devices of a class are counted as the resource `deviceclass/<class>`. They are also counted as each extended
+resource that the class backs.
+
+A device capacity, such as memory, is counted as the resource `<capacity>.deviceclass/<class>`. That resource exists
+only if pods share devices by this capacity, or if a queue names the resource.
+
+All amounts are upper bounds. The allocator decides whether a pod really fits.
 """
 
 from collections import Counter
@@ -28,11 +32,12 @@ The nodes of a pool that spans several nodes share one list.
 
 
 class _NodeFacts(NamedTuple):
-    """What was read of one node's devices.
+    """What `Offers.read_node` has recorded about one node's devices.
 
-    `plugins` has the extended resources that a device plugin serves on the node, each with whether the node also has
-    DRA devices of that class. `sizes` has its number of devices by class. `wide` is what it offers from pools that span
-    several nodes.
+    - `plugins`: a pair for each extended resource that a device plugin serves on the node. The flag says whether the
+      node also has DRA devices for that resource.
+    - `sizes`: a (class, number of devices) pair for each class.
+    - `wide`: the amounts that the node offers from pools that span several nodes.
     """
 
     plugins: tuple[tuple[str, bool], ...]
@@ -43,8 +48,10 @@ class _NodeFacts(NamedTuple):
 class Offers:
     """Computes the resource amounts that nodes offer for their DRA devices.
 
-    `names` maps (class, capacity) to resource names. The capacity "" is the device count, and its first name is the
-    class's own. `plugins` and `sizes` count the nodes that have each entry of `_NodeFacts`.
+    - `names`: maps (class, capacity) to a list of resource names. The capacity "" stands for the number of devices. Its
+      list has `deviceclass/<class>` first, and then the extended resources that the class backs.
+    - `plugins`: how many nodes have each pair of `_NodeFacts.plugins`.
+    - `sizes`: how many nodes have each pair of `_NodeFacts.sizes`.
     """
 
     def __init__(self) -> None:
@@ -56,9 +63,9 @@ class Offers:
         self._wide: dict[str, float] = {}  # the sum of `wide` over all nodes
 
     def name_resources(self, backing: Mapping[str, str], known: Collection[str]) -> bool:
-        """Recompute the resource names in `names`, and return whether they changed.
+        """Recompute the attribute `names`, and return whether it changed.
 
-        `known` has the resources with a column.
+        `known` has the resources that have a table column.
         """
         names: dict[tuple[str, str], list[str]] = {}
         for profile in self.weights.profiles:
@@ -97,7 +104,9 @@ class Offers:
         return [] if facts is None else [name for name, _ in facts.plugins]
 
     def read_node(self, node: Node, site: Mapping[Pool, Sequence[Device]], parts: Parts) -> Amounts:
-        """Return what a node offers with these devices. `forget` must have been called for it."""
+        """Record and return the amounts that a node offers for the devices in `site`. Call `forget` for the
+        node first.
+        """
         offer: Counter[tuple[str, str]] = Counter()
         wide: Counter[tuple[str, str]] = Counter()
         sizes: Counter[str] = Counter()
@@ -132,7 +141,10 @@ class Offers:
                 self._wide[name] = total
 
     def overcounted(self, wide_pools: Iterable[Pool]) -> Amounts:
-        """Return by how much the offers of all nodes exceed what there is, because several nodes reach one device."""
+        """Return, by resource, how much too high the sum of all nodes' offers is.
+
+        A device that several nodes can use is counted once in each node's offer.
+        """
         once = self.amounts(item for pool in wide_pools for item in self.weights.offer(pool, pool.devices).items())
         return {name: max(0.0, amount - once.get(name, 0.0)) for name, amount in self._wide.items()}
 
@@ -145,8 +157,7 @@ def has_plugin(node: Node, resource: str) -> bool:
 def _lost_devices(node: Node) -> Amounts:
     """Return what a node's pods are charged for devices that are no longer published.
 
-    The node goes on offering these amounts, because otherwise each lost device would keep a working one from being
-    used.
+    The node goes on offering these amounts. Otherwise the charge for a lost device would block a working device.
     """
     lost: Amounts = {}
     for task in node.tasks.values():

@@ -82,7 +82,10 @@ def _about_spec(inventory: Inventory, spec: Spec) -> str:
 
 
 def _matching(inventory: Inventory, option: Option) -> tuple[list[Device], str]:
-    """Return the devices that could serve a request, and a text that explains why they are too few, or ""."""
+    """Return the devices that could serve a request, and a text.
+
+    The text explains why these devices are too few. It is "" if there are enough.
+    """
     of = inventory.classes[option.class_name]
     left = [device for pool in inventory.pools.values() for device in pool.devices]
     if not left:

@@ -1,10 +1,11 @@
-"""Weights: how much each device counts in the resource of each class, and what that makes a node offer.
+"""Computes how much each device counts in the resource of each class, and what nodes offer as a result.
 
-A device counts 1 in every class that selects it. Partitions, such as those of MIG, count by the shared counters that
-they consume: the largest device of a class counts 1, and a device that takes half of its counters a half. A partition
-also counts in the classes of the other devices that it competes with, so partitions and whole GPUs are one resource.
+A whole device counts 1 in every class that selects it. A partition, such as a MIG instance, counts by the shared
+counters that it consumes. The largest device of a class counts 1, and a partition that consumes half as much counts
+0.5.
 
-The weights of the devices that can be allocated at the same time never exceed the offer.
+A partition also counts in the classes of the devices that it competes with. So partitions and whole GPUs are one
+resource. Devices that can be allocated at the same time never weigh more than the node's offer.
 """
 
 import math
@@ -29,10 +30,11 @@ _encode = msgspec.json.Encoder().encode
 
 
 class Profile:
-    """A group of devices that are charged alike, with `device` as an example.
+    """A group of devices that are charged alike. Equal profiles share one instance.
 
-    `classes` has the device classes that select them, and `counts` their weight in each class, in thousandths. Equal
-    profiles share one instance.
+    - `device`: one of the devices, as an example.
+    - `classes`: the device classes that select the devices.
+    - `counts`: the weight of one device in each class, in thousandths.
     """
 
     __slots__ = ("__weakref__", "capacity", "classes", "counts", "device")
@@ -52,8 +54,8 @@ class Profile:
 class _Partitions:
     """The shared counter sets of one pool's partitionable devices.
 
-    `used` has the fraction of each set that a device consumes, as the mean over the set's counters. With the maximum
-    instead, the partitions of one set could add up to more than 1.
+    `used[device][counter set]` is the fraction of the set that the device consumes, averaged over the set's counters.
+    The average is used because with the maximum, the partitions of one set could add up to more than 1.
     """
 
     def __init__(self, pool: Pool, members: Mapping[str, Sequence[Device]]) -> None:
@@ -72,7 +74,7 @@ class _Partitions:
                 self.unit[class_name] = max([sum(parts.values()) for parts in own])
 
     def counts(self, device: Device) -> dict[str, int]:
-        """Return the weights of a device that consumes counters."""
+        """Return the weight of a partition in each class, in thousandths."""
         used, counts = self.used[device.name], {}
         for class_name, sets in self.sets.items():
             if part := sum([taken for counter_set, taken in used.items() if counter_set in sets]):
@@ -80,13 +82,15 @@ class _Partitions:
         return counts
 
     def most(self, class_name: str, devices: Sequence[Device]) -> int:
-        """Return the largest total weight in a class that the partitions among `devices` can have allocated at once."""
+        """Return the largest total weight in one class that can be allocated at once from the partitions in
+        `devices`.
+        """
         reached = {counter_set for device in devices for counter_set in self.used.get(device.name, ())}
         return math.ceil(ONE * len(reached & self.sets[class_name]) / self.unit[class_name] - _ROUNDING)
 
 
 class Weights:
-    """Stores a `Profile`, which has the device's weight in each class, for every device that counts in some class.
+    """Stores a `Profile` for every device that counts in some class. The profile has the device's weight in each class.
 
     `profiles` counts the pools that have each profile.
     """
@@ -103,7 +107,9 @@ class Weights:
         return None if profiles is None else profiles.get(name)
 
     def read(self, pool: Pool, members: Mapping[str, Sequence[Device]], *, by_counters: bool) -> None:
-        """Weigh the devices of a pool. `members` has those that each class selects."""
+        """Compute the weights of a pool's devices. `members` maps each class name to the devices that the class
+        selects.
+        """
         classes: dict[str, tuple[str, ...]] = {}
         for class_name, devices in sorted(members.items()):
             for device in devices:
@@ -130,7 +136,9 @@ class Weights:
         return profile
 
     def offer(self, pool: Pool, devices: Sequence[Device]) -> Counter[tuple[str, str]]:
-        """Return what some devices of a pool offer, by class and capacity. The capacity "" is the count."""
+        """Return the amounts that `devices` of a pool offer, by (class, capacity). The capacity "" is the number of
+        devices.
+        """
         profiles, partitions = self._of.get(pool, {}), self._partitions.get(pool)
         offer: Counter[tuple[str, str]] = Counter()
         of_partitions: Counter[str] = Counter()
@@ -151,6 +159,6 @@ class Weights:
         return offer
 
     def members(self, pool: Pool, devices: Sequence[Device]) -> Counter[str]:
-        """Return how many of some devices of a pool each class selects."""
+        """Return, by device class, how many of `devices` the class selects. All `devices` belong to `pool`."""
         profiles = self._of.get(pool, {})
         return Counter([name for each in devices if each.name in profiles for name in profiles[each.name].classes])

@@ -1,9 +1,11 @@
 """`ClusterState.gpu_types`: adds amounts per GPU type to what nodes offer and to what pods request.
 
-A placed pod is charged for the type that it has. A pending pod has a scope, the set of types that it can use. It
-requests the columns that contain its whole scope, and counts as demand in every column that it could use. Types are no
-`HeldResource`, because no filter needs them: forms keep their plain requests, so the node search costs the same as
-without types.
+A placed pod is charged for the GPU type that it has. A pending pod has a *scope*: the set of types that it can use. A
+pending pod requests each column that includes all types of its scope. It counts as demand in each column that includes
+any of them.
+
+GPU types are not a `HeldResource`, because no filter needs them. Forms keep their requests without types, so types do
+not slow down the node search.
 """
 
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -34,7 +36,10 @@ MOST_SETS: Final = 16
 
 
 class _GpuNode(NamedTuple):
-    """What GPU type accounting reads of a node with GPUs. `offer` has its GPUs by type, and `types` those keys."""
+    """The data of a GPU node that the accounting by GPU type needs.
+
+    `offer` has the node's GPUs by type. `types` has the keys of `offer`.
+    """
 
     types: tuple[str, ...]
     offer: dict[str, float]
@@ -86,7 +91,7 @@ class GpuTypes:
             self._changed[node] = None
 
     def offered(self, node: Node) -> Amounts:
-        """Return what a node has in the columns of types."""
+        """Return the amounts that a node offers in the resource columns of GPU types, by resource name."""
         return self._with_sets(self._nodes[node].offer) if self.columns.typed and node in self._nodes else {}
 
     def _with_sets(self, by_type: Amounts) -> Amounts:
@@ -106,7 +111,10 @@ class GpuTypes:
         return self.on_node(task, self._pending(plain, self._scopes.of(task, plain)), node)
 
     def on_node(self, task: Task, request: Request, node: Node | None) -> Request:
-        """Return a task's request with the GPU types of `node`, or with its pending types if `node` is None."""
+        """Return `request` with the GPU types that the task gets on `node`.
+
+        If `node` is None, use the GPU types that the task requests while it is pending.
+        """
         pending, known = request.as_pending(), None if node is None else self._nodes.get(node)
         if known is None:
             return pending
@@ -119,9 +127,10 @@ class GpuTypes:
         return self.on_node(task, task.request, self._state.nodes_by_name.get(task.node_name))
 
     def _placed(self, pending: Request, offered: tuple[str, ...], devices: tuple[str, ...] = ()) -> Request:
-        """Return the request that a pending pod has once it is on a node with the `offered` GPU types.
+        """Return the request that a `pending` request becomes on a node with the `offered` GPU types.
 
-        If the node has several types of one resource, the amount is divided by the types of the pod's `devices`.
+        A node may have several types of one GPU resource. The amount is then split in proportion to `devices`, which
+        has the type of each device that the pod got.
         """
         assert pending.types is not None
         key = pending.types.plain, pending.types.scope, offered, devices
@@ -150,7 +159,10 @@ class GpuTypes:
         return found
 
     def _confined(self, asked: Amounts, scope: frozenset[int]) -> Amounts:
-        """Return the GPUs in `asked`, by the name of each type column that contains all the types in `scope`."""
+        """Return the GPU amounts in `asked` under the names of the type columns that a pod is certain to use.
+
+        `scope` has the GPU types that the pod can use. A column qualifies if it includes all of these types.
+        """
         self._note_sets(scope)
         names, found = self._space.names, {}
         for column, (base, members) in self.columns.typed.items():
@@ -159,7 +171,10 @@ class GpuTypes:
         return found
 
     def _note_sets(self, scope: frozenset[int]) -> None:
-        """Request a column for the set of GPU types that a pod can use, if that has several types but not all."""
+        """Request a column for `scope`, the set of GPU types that a pod can use.
+
+        No column is needed for a single type, or for all types.
+        """
         names = self._space.names
         for base, members in self.columns.of_base.items():
             usable = scope & members
@@ -214,7 +229,11 @@ class GpuTypes:
         return self._space.version, len(self._sets), self._state.global_version if self.columns.typed else 0
 
     def _minimum(self, job: Job) -> Amounts | None:
-        """Return a job's `minResources` by GPU type, from its pods or its annotation; None if admitted or unknown."""
+        """Return a pending job's `minResources` by GPU type.
+
+        The types come from the job's pending pods, or else from the PodGroup's annotation `GPU_NODES`. Return None if
+        the job is admitted already, or if the types are unknown.
+        """
         if not job.pending_phase or not job.min_resources or job.obj is None:
             return None
         if job.pending:
@@ -227,9 +246,10 @@ class GpuTypes:
         return self._confined(job.min_resources, scope)
 
     def _column_names(self) -> list[str]:
-        """Add the missing GPU type columns, and return the names of all.
+        """Add the missing GPU type columns, and return the names of all GPU type columns.
 
-        A resource gets such columns once it has had several types, or a queue names one of its types.
+        A GPU resource gets type columns once the cluster has had several types of it, or once a queue names one of its
+        types.
         """
         if not self._rules.is_on:
             return []

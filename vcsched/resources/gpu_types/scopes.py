@@ -1,8 +1,14 @@
-"""Computes the scope of a pod: the GPU types that it can use, as resource columns.
+"""Computes the *scope* of a pod: the GPU types that the pod can use, as resource columns.
 
-The scope depends on node selectors and affinity for any label, on taints, the size of the nodes, the selectors of
-claims, and queue capabilities of 0. It does not depend on cordons or outages, so it rarely changes. With an autoscaler,
-it also includes the known types that no node has at present.
+The scope depends on:
+
+- the pod's node selector and node affinity, for any label;
+- the taints and the size of the nodes;
+- the selectors of the pod's claims;
+- queue capabilities of 0.
+
+Cordons and outages are ignored, so a scope rarely changes. With an autoscaler, a scope can also include known types
+that no node has at present.
 """
 
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -81,7 +87,9 @@ class Scopes:
         return bool(self._barred)
 
     def in_queue(self, scope: frozenset[int], job: Job | None) -> frozenset[int]:
-        """Return a scope without the types that a job's queue may not use, unless that leaves none."""
+        """Return `scope` without the GPU types that a job's queue may not use. If no type would be left, return
+        `scope`.
+        """
         barred = None if job is None else self._barred.get(job.queue_name)
         return scope if barred is None else scope - barred or scope
 
@@ -95,7 +103,9 @@ class Scopes:
         return self.in_queue(found, task.job)
 
     def selected(self, rule: NodeRule, tolerations: tuple[Toleration, ...]) -> list[int]:
-        """Return the types of the nodes that a rule and some tolerations allow."""
+        """Return the columns of the GPU types on the nodes that a pod with this node rule and these tolerations can
+        use.
+        """
         found = self._by_rule.get((rule, tolerations))
         if found is None:
             found = self._by_rule[rule, tolerations] = self._selected(rule, tolerations)
@@ -130,7 +140,7 @@ class Scopes:
     def _claims_allow(self, task: Task, column: int) -> bool:
         """Return whether a pod's claims accept the GPU type in `column`.
 
-        They do if none of them requests that resource.
+        Return True if no claim requests the GPU resource to which that type belongs.
         """
         assert task.devices is not None
         resource, types = split_name(self._state.space.names[column])
@@ -149,7 +159,7 @@ class Scopes:
         return any(types[0] in self._by_selectors[selectors] for selectors in asked)
 
     def _matched(self, selectors: tuple[Selector, ...], nodes: Iterable[Node]) -> set[str]:
-        """Return the GPU types of which the selectors may match at least one device on `nodes`."""
+        """Return the GPU types on `nodes` that have at least one device which `selectors` may match."""
         found: set[str] = set()
         budget = Budget()
         for node in nodes:
@@ -162,7 +172,8 @@ class Scopes:
 def _would_accept(rule: NodeRule, name: str) -> bool:
     """Return whether a node rule would accept a new node of the GPU type `name`.
 
-    The rule must name the type or restrict only the zone, since any other label may stand for another type.
+    The rule must either name the type, or restrict nothing but the zone. A condition on any other label may be meant to
+    select another GPU type.
     """
     gpu_type = split_name(name)[1][0]
     for parts in rule.alternatives:

@@ -65,7 +65,7 @@ def as_objects(numa: NumaNodes) -> Iterator[Numatopology]:
 
 
 def _allocation(pod: str, cpus: int) -> PodAllocation:
-    """Return the entry for a pod that is known by its uid or its key."""
+    """Build the `PodAllocation` entry of a Numatopology. `pod` is the pod's uid or its "namespace/name"."""
     namespace, is_key, name = pod.partition("/")
     containers = (ContainerAllocation(allocations={CPU: write_set(cpus)}),)
     if is_key:
@@ -99,7 +99,12 @@ def _free(spec: NumatopologySpec, every: int) -> int | None:
 
 
 def _given(spec: NumatopologySpec) -> tuple[list[int], int, int]:
-    """Return CPU masks: one for each pod, their union, and the CPUs that are listed for more than one pod."""
+    """Return three results from `spec.podAllocations`, as CPU masks.
+
+    - A list with the CPUs of each pod.
+    - The CPUs of all pods together.
+    - The CPUs that are listed for more than one pod.
+    """
     held = []
     given = twice = 0
     for pod in spec.pod_allocations:

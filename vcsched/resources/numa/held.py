@@ -115,5 +115,7 @@ class HeldCpus(HeldResource):
 
     @override
     def for_recording(self, obj: Object) -> Object | None:
-        """Return a node's first report, and None for later ones, which only result from placements."""
+        """Return `obj` if it is a node's first Numatopology. Return None for later ones, which only result from
+        placements.
+        """
         return None if self._numa.has_report(obj.metadata.name) else obj

@@ -1,12 +1,13 @@
 """Tracks the free CPUs of nodes whose kubelets pin CPUs (spec 07 §1.3).
 
-An agent on each node reports what the kubelet has allocated, some seconds late. Until then, the CPUs that were chosen
-for a pod are withheld from other pods. They are recorded in an annotation of the pod, so that they survive a restart.
-The CPUs of a pod that a session has evicted count as free, so that the victim search sees what an eviction gains.
+An agent on each node reports the kubelet's allocations, some seconds late. Until a report includes a pod, the CPUs
+chosen for that pod are withheld from other pods. The choice is recorded in a pod annotation, so it survives a scheduler
+restart. The CPUs of a pod that a session has evicted count as free, so that the victim search sees what an eviction
+gains.
 
-Filters read only a node's *number*, the id of its CPU state in the column `numa` of the node table. Nodes with the same
-hardware, policies and free CPUs share a number, so a search evaluates them once. The CPUs that a pod gets, and the
-node's next number, are cached by number and by what the pod wants.
+Each distinct CPU state has an id, called its *number*. Filters read only a node's number, from the column `numa` of the
+node table. Nodes with the same hardware, policies and free CPUs share a number, so a search evaluates them once. For
+each number and pod request, a cache has the CPUs that the pod gets and the node's resulting number.
 """
 
 from collections import defaultdict
@@ -33,10 +34,10 @@ MAX_CACHED = 10_000
 
 
 class NumaNodes:
-    """Tracks the pinned and free CPUs of all nodes.
+    """Tracks the pinned and free CPUs of all nodes. Each distinct CPU state has an id, called its number.
 
-    Each distinct CPU state has an id, called its number. The object is falsy until an agent has reported. From then on
-    the cache must call `follow` for changed pods and `on_node_added` for new nodes.
+    This object is falsy until some node's agent has sent a report. After the first report, the cache must call `follow`
+    for changed pods and `on_node_added` for new nodes.
     """
 
     def __init__(self, cluster_state: ClusterState) -> None:
@@ -63,8 +64,13 @@ class NumaNodes:
         return bool(self._reports)
 
     def set_volcano_mode(self, is_loose: bool) -> None:
-        """Set whether CPUs are chosen as in Volcano: sidecars get none, best-effort pods go where CPUs are lacking, and
-        the CPUs chosen on a node stay withheld until its agent has reported all of their pods."""
+        """Set whether CPUs are chosen by Volcano's rules.
+
+        - Sidecars get no CPUs.
+        - A pod with the topology policy best-effort may go to a node that lacks CPUs.
+        - The CPUs chosen on a node stay withheld until the node's agent has reported all pods that they were chosen
+          for.
+        """
         if is_loose != self.is_loose:
             self.is_loose = is_loose
             self._given.clear()
@@ -75,8 +81,12 @@ class NumaNodes:
         return self._cpus.get(int(number))
 
     def told(self, name: str) -> tuple[Cpus | None, Cpus | None, Mapping[Task, int]]:
-        """Return a node's last report, the CPU state that filters see, and the CPUs chosen for the pods that the report
-        does not include yet."""
+        """Return three things about a node's CPUs.
+
+        - The agent's last report.
+        - The CPU state that filters see.
+        - The CPUs chosen for each pod that the report does not include yet.
+        """
         report, node = self._reports.get(name), self._cluster_state.nodes_by_name.get(name)
         if report is None or node is None:
             return None, None, {}
@@ -88,7 +98,9 @@ class NumaNodes:
         return name in self._reports
 
     def reports(self) -> Iterator[tuple[str, Cpus, Mapping[str, int]]]:
-        """Yield each node's name, its report, and the CPUs of the pods that the report includes, by uid or key."""
+        """Yield (node name, report, pods) for each node with a report. `pods` maps each reported pod's uid or key to
+        its CPUs.
+        """
         for name, report in self._reports.items():
             yield name, report, self._pods.get(name, {})
 
@@ -107,8 +119,10 @@ class NumaNodes:
         return found
 
     def report(self, name: str, cpus: Cpus | None, pods: Mapping[str, int] | None = None) -> None:
-        """Store an agent's report, or drop it if `cpus` is None. Unless the node has only lost free CPUs or stayed the
-        same, jobs that wait for resources are retried."""
+        """Store an agent's report for a node, or drop the report if `cpus` is None.
+
+        Jobs that wait for resources are retried if a CPU became free, or if anything but the free CPUs has changed.
+        """
         is_first = name not in self._reports
         self._reports.pop(name, None)
         counted = self._pods.get(name, {}) if name in self._nameless else {}
@@ -142,10 +156,14 @@ class NumaNodes:
         self._update_number(node)
 
     def _guess_reported_pods(self, node: Node, counted: Mapping[str, int]) -> None:
-        """Guess which pods a node's report accounts for, if the report names none.
+        """Guess which pods a node's report includes, if the agent names no pods.
 
-        Three sets are tried in turn: the bound pods plus those `counted` for an earlier report, the bound pods alone,
-        and the pods that are in both. The first whose CPUs do not outnumber the report's used CPUs is taken.
+        `counted` has the pods that were guessed for the previous report. The guess is the first of these sets that
+        needs no more CPUs than the report shows as used:
+
+        - the bound pods and the `counted` pods;
+        - only the bound pods;
+        - only the pods that are both bound and `counted`.
         """
         report = self._reports.get(node.name)
         if node.name not in self._nameless or report is None or report.free is None:
@@ -201,7 +219,9 @@ class NumaNodes:
         return not self.given(self._number(cpus._replace(free=cpus.layout.every)), wanted).refused
 
     def moved(self, task: Task, old: Node | None, new: Node | None, is_tried: bool) -> None:
-        """Free a pod's CPUs on its old node. For a tentative placement, also choose its CPUs on the new one."""
+        """Free a pod's CPUs on the node `old`. If the placement is tentative (`is_tried`), also choose CPUs on the node
+        `new`.
+        """
         if old is not None and task.cpus is not None:
             self.release(task, old)
         if is_tried and new is not None and (wanted := task.form.pinned) is not None:
@@ -257,7 +277,9 @@ class NumaNodes:
     # ------------------------------------------------------------------ evictions
 
     def visibility_changed(self, node: Node) -> None:
-        """Update a node's CPU state after a session has hidden one of its pods from the filters, or shown it again."""
+        """Update a node's CPU state after a session has hidden a pod on the node from the filters, or has shown the pod
+        again.
+        """
         if node.name in self._reports and not self.is_loose:
             self._update_number(node)
 
@@ -266,7 +288,10 @@ class NumaNodes:
         return not self.is_loose and bool(self._departed(node.name))
 
     def hide_departed(self, node: Node) -> None:
-        """Count the CPUs of pods that are gone as free until `unhide_departed`, unless the report is overdue."""
+        """Treat the CPUs that a node still reports for departed pods as free, until `unhide_departed`.
+
+        CPUs whose release is overdue stay used.
+        """
         self._hiding.add(node.name)
         self.leftovers.follow(node.name)
         self._update_number(node)
@@ -277,7 +302,7 @@ class NumaNodes:
         self._update_number(node)
 
     def _departed(self, name: str) -> list[str]:
-        """Return the uids or keys of the pods that a node's report includes but that have left the node."""
+        """Return the pods that have left a node but are still in the node's report. Each is given by its uid or key."""
         pods, node = self._pods.get(name), self._cluster_state.nodes_by_name.get(name)
         if not pods or node is None:
             return []
@@ -287,11 +312,11 @@ class NumaNodes:
     # ------------------------------------------------------------------ simulations
 
     def unpin(self, task: Task, node: Node) -> None:
-        """Change a node's report as its agent would once a pod is gone."""
+        """Free the CPUs of a departed pod in a node's report, as the node's agent would."""
         self._unpin(node, (task.uid, task.key))
 
     def unpin_departed(self) -> None:
-        """Change all reports as their agents would for the pods that are already gone."""
+        """Free the CPUs of all departed pods in the reports of all nodes, as the agents would."""
         for name in list(self._pods):
             if departed := self._departed(name):
                 self._unpin(self._cluster_state.nodes_by_name[name], departed)
@@ -309,8 +334,11 @@ class NumaNodes:
     # ------------------------------------------------------------------ the column
 
     def _visible_state(self, report: Cpus, node: Node) -> Cpus:
-        """Return the CPU state that filters see: the report, less the CPUs chosen for pods that it does not include
-        yet, plus the CPUs of hidden pods."""
+        """Return the CPU state of a node that filters see.
+
+        It differs from `report` in two ways. CPUs count as used if they were chosen for a pod that the report does not
+        include yet. CPUs count as free if their pod is hidden from filters.
+        """
         name, pods = node.name, self._pods.get(node.name, {})
         taken = freed = 0
         for task in node.tasks.values():
@@ -364,8 +392,12 @@ def _chosen_on(node: Node) -> dict[Task, int]:
 
 
 def change(before: Cpus | None, after: Cpus | None) -> Literal["more", "less", "reset"]:
-    """Classify a change of a CPU state for pending pods. `more`: some CPU has become free; `less`: none has; `reset`: a
-    state is unknown, or the hardware, the reserved CPUs or the kubelet's policies differ."""
+    """Classify how a node's CPU state has changed.
+
+    - "reset": either state is unknown, or the hardware, the reserved CPUs or the kubelet's policies differ.
+    - "more": some CPU has become free.
+    - "less": no CPU has become free.
+    """
     if before is None or after is None or before._replace(free=after.free) != after:
         return "reset"
     return "more" if (after.free or 0) & ~(before.free or 0) else "less"

@@ -1,4 +1,7 @@
-"""What pods take of the memory and cores of shared cards, whether they ask for an amount, a percentage or all of it."""
+"""Computes the card memory and cores that pods are charged for shared cards.
+
+A pod may request an amount, a percentage of a card, or a whole card.
+"""
 
 from collections import Counter
 from typing import TYPE_CHECKING
@@ -29,21 +32,27 @@ def amounts_of(kind: Kind, grants: Iterable[Grant]) -> Amounts:
 
 
 def taken(task: Task, grants: Iterable[tuple[Pool, list[Grant]]]) -> Amounts:
-    """Return the card memory and cores that a pod is charged for these grants, which are listed by the node's pools."""
+    """Return the card memory and cores that a pod is charged. `grants` pairs each pool of a node with the pod's grants
+    there.
+    """
     charges = [exactly(amounts_of(pool.board.kind, each)) for pool, each in grants if pool.is_counted and each]
     return at_least_asked(task, all_of(charges).most)
 
 
 def at_least_asked(task: Task, amounts: Amounts) -> Amounts:
-    """Return `amounts`, each raised to the pod's request, since the kubelet counts that whatever the pod is granted."""
+    """Return `amounts`, with each amount raised to at least the pod's request.
+
+    The kubelet counts the full request, even if the pod is granted less.
+    """
     asked = task.form.as_asked().request
     return {name: max(amount, asked.get(name)) for name, amount in amounts.items()}
 
 
 class CardSizes:
-    """Tracks the distinct card models of the cluster, to bound what a pending pod could be charged on them.
+    """Tracks the distinct card models of the cluster, to compute bounds on a pending pod's charge.
 
-    Bounds are cached by need until a card model appears or disappears, which also sets `has_changed`.
+    The bounds are cached by need. When a card model appears or disappears, the cache is cleared and `has_changed` is
+    set.
     """
 
     def __init__(self) -> None:
@@ -71,7 +80,10 @@ class CardSizes:
         return found
 
     def least_memory(self, asked: Mapping[str, float]) -> Amounts:
-        """Return the least card memory that the requests in `asked` take, counting percentages on the smallest card."""
+        """Return the least card memory that the requests in `asked` can take.
+
+        A percentage of a card is converted with the memory of the smallest card.
+        """
         least: Amounts = {}
         for kind, card, is_counted in self._cards:
             if kind.memory and (cards := asked.get(kind.resources[0])):

@@ -26,10 +26,11 @@ _NONE: frozenset[int] = frozenset()
 
 
 class Need:
-    """What a pod requests of all kinds of shared devices.
+    """What a pod requests of all kinds of shared devices. Equal needs share one instance.
 
-    Equal needs share one instance. If `problem` is set, no node can serve the pod. `requests` may then still be set, so
-    that a pod which is bound anyway holds its cards.
+    - `problem`: why no node can serve the pod, or "".
+    - `requests`: one request for each kind. It can be set despite a `problem`, so that the pod's cards are counted if
+      the pod is bound anyway.
     """
 
     __slots__ = ("names_ids", "problem", "requests")
@@ -52,10 +53,12 @@ class Need:
 
 
 class CardChoice(NamedTuple):
-    """The cards that a pod would get on a node, or the `refusal` that says why it gets none.
+    """The cards that a pod would get on a node, or why it gets none.
 
-    `picks` pairs the index of each pool in the node's state with the cards chosen from it. `cpus` has the CPUs close to
-    these cards, if the pod's CPUs are pinned and the node reports the NUMA nodes of its cards.
+    - `refusal`: why the pod gets no cards, or None.
+    - `picks`: pairs of a pool's index in the node's state and the cards chosen from that pool.
+    - `cpus`: the CPUs close to these cards. It is set only if the pod's CPUs are pinned and the node reports the NUMA
+      node of each card.
     """
 
     refusal: Fit | None
@@ -74,9 +77,10 @@ class CardChoice(NamedTuple):
 class Chooser:
     """Chooses the shared cards that a pod gets on a node, under one device configuration.
 
-    Results are cached by need, state id and excluded cards. The key has all inputs but the card costs, so entries are
-    dropped only when the costs change or there are too many. If `ignores_plugins` is set, pods get cards even if the
-    device plugin cannot serve them.
+    Results are cached by need, state id and excluded cards. The only other input is the card costs. So entries are
+    dropped only when the costs change, or when the cache is too large.
+
+    With `ignores_plugins`, a pod gets cards even if the device plugin cannot serve that pod.
     """
 
     def __init__(
@@ -153,7 +157,10 @@ class Chooser:
         return CardChoice(None, tuple(chosen), score)
 
     def _refusal(self, request: Request, board: Board, barred: frozenset[int]) -> CardChoice:
-        """Return why a node's cards cannot serve a request. Evictions can help only if the cards could when empty."""
+        """Return why a node's cards cannot serve a request.
+
+        The refusal is unresolvable by evictions if even empty cards could not serve the request.
+        """
         key = request, board, barred
         if key not in self._refusals:
             kind, empty = board.kind, (UNUSED,) * len(board.cards)
@@ -167,9 +174,10 @@ class Chooser:
         return self._refusals[key]
 
     def beside_cpus(self, need: Need, number: float, barred: Barred, wanted: Wanted, numa_number: float) -> CardChoice:
-        """Return the cards and CPUs for a pod with pinned CPUs, both from one NUMA node, or else from one socket.
+        """Choose cards and pinned CPUs for a pod so that they are close to each other.
 
-        If neither is possible, the policy single-numa-node refuses the pod, and other policies take any cards.
+        Both are taken from one NUMA node if possible, and otherwise from one socket. If neither works, the policy
+        single-numa-node refuses the pod, and the other policies accept any cards.
         """
         anywhere, state = self.outcome(need, number, barred), self._states[number]
         cpus = self._numa.known(numa_number)

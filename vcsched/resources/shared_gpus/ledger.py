@@ -1,8 +1,9 @@
 """The ledger of shared devices: the cards of every node, and what each pod holds of them.
 
-The use of a node's cards is always the sum over the pods on it, so an undone placement or a failed bind leaves nothing
-behind. A pod holds what a session chose for it until its annotations say what it has, and keeps that while it
-terminates. Only a pod that is hidden from the filters, as a victim is, does not count. Spec 07 §6.3, §14.5.
+The usage of a node's cards is always summed from the pods on the node. So an undone placement or a failed bind leaves
+nothing behind. A pod first holds the cards that a session chose, and later the cards that its annotations name. A
+terminating pod still holds its cards. Only a pod that is hidden from the filters, such as a victim, does not count.
+Spec 07 §6.3, §14.5.
 """
 
 from collections.abc import Callable, Container
@@ -40,11 +41,13 @@ if TYPE_CHECKING:
 class SharedDevices:
     """The ledger of shared GPUs and NPUs: the cards of each node, and what each pod holds of them.
 
-    It is empty without `settings`. `chooser` is replaced whenever the kinds of devices change, and `changed` collects
-    the names of the nodes whose metrics are out of date. If `counts_requests` is set, pods are charged only for what
-    they request, as in Volcano. `ignores_plugins` is the switch `ignoresDevicePlugins`.
-
-    The callback `read_again` rereads a node, and `record_flaw` reports why the device configuration is invalid.
+    - `settings`: the plugin's settings. While they are None, the ledger is empty.
+    - `chooser`: chooses cards. It is replaced whenever the kinds of devices change.
+    - `changed`: the names of the nodes whose metrics are out of date.
+    - `counts_requests`: if set, pods are charged only for what they request, as in Volcano.
+    - `ignores_plugins`: the switch `ignoresDevicePlugins`.
+    - `read_again`: a callback that rereads a node.
+    - `record_flaw`: a callback that reports why the device configuration is invalid.
     """
 
     def __init__(
@@ -78,7 +81,10 @@ class SharedDevices:
     # ------------------------------------------------------------------ configuration
 
     def configure(self, settings: Settings | None) -> None:
-        """Apply the settings of the plugin, or None without it. The forms of all pods must be up to date."""
+        """Apply the settings of the deviceshare plugin; None means that the plugin is disabled.
+
+        The forms of all pods must be up to date.
+        """
         before, self.settings = self.settings, settings
         if before is None and settings is None:
             return
@@ -146,11 +152,11 @@ class SharedDevices:
             self.states.keep(set(self._table.cards.tolist()))
 
     def need(self, form: Form) -> Need | None:
-        """Return what pods of a form request of the enabled kinds, or None."""
+        """Return what a pod of this form requests of the enabled kinds of shared devices, or None."""
         return self.chooser.need(form.limits)
 
     def resources(self, form: Form) -> list[str]:
-        """Return all resources of the kinds that pods of a form request."""
+        """Return all resource names of each kind of shared device that a pod of this form requests."""
         need = self.need(form)
         kinds = [self.chooser.kinds[request.kind] for request in need.requests] if need is not None else []
         return [name for kind in kinds for name in (*kind.resources, *kind.also_serves)]
@@ -218,7 +224,10 @@ class SharedDevices:
         return amounts
 
     def flaws(self, node: Node) -> list[str]:
-        """Return a sentence for each unreadable registration of a node, and each card that has vanished under a pod."""
+        """Return a sentence for each problem with a node's cards.
+
+        The problems are an invalid registration, and a card that a pod holds but that is no longer registered.
+        """
         found = []
         for pool in self.pools.get(node.name, ()):
             kind = pool.board.kind.name
@@ -230,10 +239,10 @@ class SharedDevices:
         return found
 
     def state_of(self, node: Node, *, with_hidden: bool = False, with_leaving: bool = True) -> State:
-        """Return the usage of a node's cards, summed over its pods.
+        """Return the usage of a node's cards, summed over the node's pods.
 
-        `with_hidden` includes the victims that are hidden from filters. `with_leaving` includes terminating pods;
-        overdue ones always count.
+        - `with_hidden`: include the victims that are hidden from filters.
+        - `with_leaving`: include terminating pods. Overdue terminating pods are always included.
         """
         state = []
         tasks = [
@@ -283,7 +292,10 @@ class SharedDevices:
                 self._cluster_state.freed_log.rows.append(node.row)
 
     def _read(self, task: Task) -> None:
-        """Set a bound pod's cards from its annotations. Without annotations, it keeps the cards chosen on this node."""
+        """Set the cards of a bound pod from the pod's annotations.
+
+        A pod without such annotations keeps the cards that the scheduler chose for it on this node.
+        """
         node, holding = task.node, task.cards
         if node is None or (holding is None and not task.pod.spec.node_name):
             return
@@ -300,7 +312,7 @@ class SharedDevices:
         self._hold(task, holding)
 
     def _hold(self, task: Task, holding: CardAssignment | None, *, may_differ: bool = True) -> None:
-        """Set a pod's cards, and mark its charge as outdated if that `may_differ` now."""
+        """Set the cards that a pod holds. If `may_differ` is true, also mark the pod's charge as outdated."""
         task.cards = holding
         if not self.counts_requests:
             if may_differ:
@@ -313,7 +325,9 @@ class SharedDevices:
     # ------------------------------------------------------------------ charges
 
     def charge(self, task: Task) -> Charge | None:
-        """Return what a pod takes of the memory and cores of cards, or bounds on that before it has its cards."""
+        """Return the card memory and cores that a pod is charged. Until the pod has its cards, the result has bounds
+        only.
+        """
         need = None if self.counts_requests else self.need(task.form)
         if need is None:
             return None
@@ -333,11 +347,11 @@ class SharedDevices:
         return taken(task, [(pools[place], [g for _, g in each]) for place, each in picks]) if picks else None
 
     def charge_for(self, asked: Mapping[str, float]) -> Amounts:
-        """Return the least memory of cards that pods with this sum of requests would take."""
+        """Return the least card memory that a group of pods would be charged. `asked` is the sum of their requests."""
         return {} if self.counts_requests else self._sizes.least_memory(asked)
 
     def beyond_requests(self) -> dict[Queue, dict[str, int]]:
-        """Return, by queue and resource, how much more its pods were granted than they are charged for.
+        """Return, by queue and resource, how much card capacity pods were granted beyond what they are charged for.
 
         The result is empty unless `counts_requests` is set. The sums are cached until the cluster state changes.
         """
@@ -357,8 +371,11 @@ class SharedDevices:
     # ------------------------------------------------------------------ placements
 
     def take(self, task: Task, need: Need, node: Node, *, to_bind: bool) -> str:
-        """Give cards to a pod that a session has put on a node. Returns "", or why there are none. A pod that is to be
-        bound gets nothing that a victim still holds, and a pipelined one may have the cards of terminating pods."""
+        """Give cards to a pod that a session has put on a node. Return "", or why the pod gets no cards.
+
+        A pod that will be bound now (`to_bind`) gets nothing that a victim still holds. A pipelined pod may get the
+        cards of terminating pods.
+        """
         cells, pools = self._table.cells, self.pools.get(node.name, ())
         number = visible = cells.cards[node.row]
         if to_bind and cells.view_pods[node.row] != len(node.tasks):
@@ -387,7 +404,9 @@ class SharedDevices:
         return outcome
 
     def _with_cpus(self, task: Task, need: Need, node: Node, number: float) -> CardChoice:
-        """Choose cards together with the pod's pinned CPUs, which move to the cards if necessary."""
+        """Choose cards for a pod with pinned CPUs. If necessary, the pod gets other CPUs that are close to the
+        cards.
+        """
         numa, chosen, wanted = self._cluster_state.part(NumaNodes), task.cpus, task.form.pinned
         assert chosen is not None
         assert wanted is not None
@@ -398,8 +417,11 @@ class SharedDevices:
         return outcome
 
     def annotations(self, task: Task, now: float) -> dict[str, str] | None:
-        """Return the annotations that tell device plugins a pod's cards. Their times in nanoseconds always increase,
-        because a device plugin serves the pending pods of its node in that order."""
+        """Return the annotations that tell device plugins which cards a pod has.
+
+        The annotations include a timestamp in nanoseconds, which increases with every call. A device plugin serves the
+        pending pods of its node in timestamp order.
+        """
         holding, need = task.cards, self.need(task.form)
         if holding is None or need is None:
             return None
@@ -415,8 +437,10 @@ class SharedDevices:
         return [key for key in dict.fromkeys(self._lock_of_each_kind(task)) if key] if self._may_lock else []
 
     def awaits_admissions(self, task: Task) -> bool:
-        """Return whether a pod's bind waits until the kubelet has admitted the earlier pods with cards, because no
-        lock keeps a device plugin from confusing them."""
+        """Return whether a pod's bind must wait until the kubelet has admitted the node's earlier pods with cards.
+
+        The wait is needed if no node lock applies, because the device plugin could then confuse the pods.
+        """
         if self.ignores_plugins or task.cards is None:
             return False
         return not self._may_lock or "" in self._lock_of_each_kind(task)
@@ -436,5 +460,8 @@ class SharedDevices:
 
 
 def _unserved(form: Form, served: Container[str] = ()) -> str:
-    """Return which plugin argument must be enabled for the card resources of a form that are not `served`, or ""."""
+    """Return a message if a form requests a card resource that is not in `served`; otherwise "".
+
+    The message names the plugin argument that enables the resource.
+    """
     return not_enabled([name for name, amount in form.request.by_name.items() if amount and name not in served])

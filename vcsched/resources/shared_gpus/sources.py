@@ -18,8 +18,8 @@ POLL_S = 60.0
 class Sources:
     """Polls the ConfigMaps that describe shared devices, and calls back between sessions when one changes.
 
-    `data` has the last content of each ConfigMap whose first read has ended. It is empty for one that does not exist or
-    has never been readable.
+    `data` has an entry for each ConfigMap once its first read has ended. The entry is the latest content. It is empty
+    if the ConfigMap does not exist or has never been readable.
     """
 
     def __init__(self, config_maps: ConfigMaps, steady: Callable[[], float]) -> None:

@@ -32,8 +32,8 @@ class Board:
 class Pool:
     """The cards of one kind on one node: a `Board` plus the cards' ids.
 
-    `is_counted` is false if the kubelet advertises less memory or cores than the cards have; pods there are charged
-    only for their requests.
+    `is_counted` is false if the kubelet advertises less memory or fewer cores than the cards have. Pods on such a node
+    are charged for what they request, and not for what they are granted.
     """
 
     __slots__ = ("board", "ids", "is_counted", "positions")

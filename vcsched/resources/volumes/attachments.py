@@ -1,8 +1,10 @@
 """Counts the volumes of each driver on each node, against the node's attachment limits (spec 06 §2.13).
 
-Distinct volumes count: those of the pods on the node, updated with every placement, and those that are still attached
-although no pod there uses them. An unbound claim counts as one volume. Limit and count are kept in the Kubernetes view
-of the node table, as a resource for each driver that has a limit on some node, so a filter reads two cells.
+Each distinct volume counts once. A volume counts if a pod on the node uses it, or if it is still attached there. An
+unbound claim counts as one volume. The counts are updated with every placement.
+
+Each driver that has a limit on some node gets a resource column in the Kubernetes view of the node table. That column
+holds the limit and the count, so a filter reads just two cells.
 """
 
 from collections import Counter
@@ -80,9 +82,10 @@ class Attachments:
         return handle in self._used.get(node.name, ())
 
     def _add(self, here: Volumes, there: Volumes, name: str, handle: Handle) -> None:
-        """Count one more use of a volume on a node in the table `here`.
+        """Count one more use of the volume `handle` on the node `name`, in the table `here`.
 
-        The node's count grows only if the volume is new to both `here` and the other table, `there`.
+        A node uses volumes through pods and through VolumeAttachments, with one table for each. `there` is the other
+        table. The node's volume count grows only if neither table had the volume.
         """
         counts = here.get(name)
         if counts is None:
@@ -109,9 +112,9 @@ class Attachments:
             self._cluster_state.nodes.cells.view_used[column][node.row] += sign
 
     def identify(self, claim: Claim, driver: str, volume: str) -> None:
-        """Set the driver and volume under which a claim counts against node limits.
+        """Set the driver and the volume under which a claim counts against the attachment limits of nodes.
 
-        With an empty driver it does not count.
+        If `driver` is "", the claim does not count.
         """
         handle = (resource_of(driver), volume or claim.key) if driver else None
         if handle == claim.handle:
@@ -164,9 +167,9 @@ class Attachments:
         return node.name in self._attached and node.name in self._limits
 
     def hide(self, node: Node) -> None:
-        """Stop counting a node's attached volumes that none of its pods uses, until `unhide`.
+        """Until `unhide`, stop counting the volumes that are attached to a node although no pod there uses them.
 
-        They are expected to be detached soon. A volume whose detach is overdue still counts.
+        Such volumes are expected to be detached soon. A volume whose detach is overdue still counts.
         """
         attached = self._hidden[node.name] = self._attached[node.name]
         self.leftovers.follow(node.name)

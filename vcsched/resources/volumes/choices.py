@@ -32,7 +32,10 @@ class Choices:
         self._held: dict[str, list[Claim]] = {}  # by uid of the pod
 
     def choose(self, task: Task, node: Node) -> bool:
-        """Choose volumes on a node for a pod's unbound claims; return False if it has none. Raises `Refused`."""
+        """Choose volumes on a node for a pod's unbound claims. Return False if the pod has no unbound claim.
+
+        Raises `Refused`.
+        """
         waiting = [claim for claim in task.volume_claims if claim.requirement is not None]
         if not waiting:
             return False
@@ -53,9 +56,9 @@ class Choices:
         return True
 
     def plan(self, task: Task, node: Node) -> list[tuple[Claim, Volume | None]]:
-        """Return the volume that each undecided claim of a pod would get on a node, smallest claim first.
+        """Return (claim, volume) for each claim of a pod that still needs a volume on this node, smallest claim first.
 
-        None means that a new volume would be provisioned.
+        The volume is None if a new one would be provisioned.
         """
         taken: list[Volume] = []
         found: list[tuple[Claim, Volume | None]] = []

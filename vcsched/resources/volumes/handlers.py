@@ -110,7 +110,10 @@ def delete_attachment(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def _retry(cache: SchedulerCache, users: Iterable[Task]) -> None:
-    """Invalidate the shapes of pods whose volume needs may have changed, and retry the pending or binding ones."""
+    """Invalidate the shapes of `users`, because their volume needs may have changed.
+
+    Pending pods are tried again, and held binds are checked again.
+    """
     for task in users:
         with cache.cluster_state.object_faults.isolate_pod(task):
             task.match_version = -1

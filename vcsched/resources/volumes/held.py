@@ -72,9 +72,10 @@ class HeldVolumes(HeldResource):
 
     @override
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
-        """Return the placeholder `pods`, with each claim of the surviving pod `like` replaced by an unused one.
+        """Return the placeholder `pods`, with each claim of the surviving pod `like` replaced by an unused claim.
 
-        The new claim has a similar name. If there is none, a claim that only the survivor uses is left out.
+        The unused claim must have a similar name. If there is no such claim, and only `like` uses the original claim,
+        the placeholder goes without that volume.
         """
         prefix, claims = f"{like.namespace}/", self._storage.claims
         for claim in like.volume_claims:

@@ -1,7 +1,7 @@
-"""Finds the nodes on which each unbound claim of a pod has a free volume of its own (spec 06 §2.15, "Static match").
+"""Finds the nodes on which each unbound claim of a pod can get a free volume (spec 06 §2.15, "Static match").
 
-For most nodes, counting the suitable volumes is enough. Only where a pod's claims could compete for the same volumes
-are these assigned one by one, smallest claim first.
+For most nodes, counting the suitable volumes is enough. On some nodes, a pod's claims could compete for the same
+volumes. There the volumes are assigned one by one, smallest claim first.
 """
 
 from collections.abc import Mapping, Sequence
@@ -25,7 +25,9 @@ class Matching:
         self._reaching = reaching
 
     def of(self, requirements: Sequence[VolumeRequirement]) -> list[BoolArray]:
-        """Return a mask of node rows for each requirement: True where a free volume is left for it."""
+        """Return one mask of node rows for each requirement. A row is True if the node has a free volume for that
+        requirement.
+        """
         found: list[BoolArray] = []
         unsure = np.zeros(self._reaching.size, dtype=np.bool_)
         for requirement in requirements:

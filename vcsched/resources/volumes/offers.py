@@ -1,8 +1,8 @@
-"""Where new volumes of a StorageClass can be provisioned, by its allowed topologies and its driver's reported capacity.
+"""Finds the nodes for which a new volume of a StorageClass can be provisioned (spec 06 §2.15, "Provisioning").
 
-A driver reports the capacity left in each part of the cluster, again after every new volume. A `VolumeRequirement` is
-updated only if its set of possible nodes changes, so most reports cause no pod to be retried (spec 06 §2.15,
-"Provisioning").
+That depends on the class's allowed topologies, and on the capacity that its driver reports. A driver reports the
+remaining capacity in each part of the cluster, and does so again after every new volume. A `VolumeRequirement` is
+updated only if its set of possible nodes changes, so most reports cause no pod to be retried.
 """
 
 from typing import TYPE_CHECKING, NamedTuple
@@ -28,7 +28,12 @@ _Index = dict[_Label, list[str]]
 
 
 class Left(NamedTuple):
-    """One CSIStorageCapacity: the largest volume (`most`) and total `capacity` for the nodes that `rule` selects."""
+    """The storage that one CSIStorageCapacity reports as left.
+
+    - `rule`: selects the nodes that can use the storage.
+    - `most`: the size of the largest possible volume.
+    - `capacity`: the total size that is left.
+    """
 
     class_name: str
     rule: LabelRule
@@ -114,7 +119,10 @@ class Offers:
         return Offer(True, _topology(made_by), self._places(wanted) if counted else None)
 
     def capacity(self, wanted: VolumeRequirement, labels: Labels) -> int | None:
-        """Return the reported capacity in bytes from which a node with these labels would get the volume, or None."""
+        """Return the storage capacity, in bytes, that the driver reports for a node with these labels.
+
+        Only a CSIStorageCapacity that could hold the `wanted` volume counts. Return None if there is none.
+        """
         if not self.counts(wanted.class_name):
             return None
         known, index = self._left.get(wanted.class_name, {}), self._index(wanted.class_name)
@@ -129,9 +137,10 @@ class Offers:
         return made_by is not None and made_by.provisioner in self._counting
 
     def _index(self, class_name: str) -> _Index:
-        """Return an index of a class's CSIStorageCapacity keys, by a label that their nodes must have (None if none).
+        """Return an index from node label to the keys of a StorageClass's CSIStorageCapacities.
 
-        It is cached by class until a report is added or deleted.
+        Each CSIStorageCapacity is listed under a label that it requires of nodes, or under None if it requires no
+        label. The index is cached until a CSIStorageCapacity is added or deleted.
         """
         if class_name not in self._indexes:
             index = self._indexes[class_name] = {}

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 class Reading:
-    """Fills `Claim` and `Volume` from their API objects. `requirements` has those of all unbound claims."""
+    """Fills `Claim` and `Volume` from their API objects. `requirements` has the requirements of all unbound claims."""
 
     def __init__(self, offers: Offers) -> None:
         self._offers = offers
@@ -40,9 +40,8 @@ class Reading:
     # ------------------------------------------------------------------ claims
 
     def claim(self, claim: Claim, obj: PersistentVolumeClaim, kept: Volume | None) -> None:
-        """Copy a PersistentVolumeClaim's fields into `claim`.
-
-        `kept` is the free volume that is pre-bound to it, if any.
+        """Copy a PersistentVolumeClaim's fields into `claim`. `kept` is the free volume that is pre-bound to the claim,
+        if any.
         """
         meta, spec, said = obj.metadata, obj.spec, obj.metadata.annotations
         claim.exists, claim.uid, claim.flaw = True, meta.uid, ""
@@ -78,9 +77,9 @@ class Reading:
         self.keep(claim, kept)
 
     def keep(self, claim: Claim, volume: Volume | None) -> None:
-        """Restrict a claim's requirement to the `volume` that is pre-bound to it.
+        """Restrict an unbound claim to the nodes that can use `volume`, which is pre-bound to the claim.
 
-        If that is None or does not suit the claim, remove the restriction.
+        If `volume` is None or does not suit the claim, remove the restriction.
         """
         requirement = claim.requirement
         if requirement is None:

@@ -74,7 +74,11 @@ def _place(reach: Reach) -> str:
 
 
 def about_their_nodes(cluster_state: ClusterState, task: Task) -> str:
-    """Return a clause to append to `about_claims`, on what the nodes that reach all of a pod's volumes lack."""
+    """Return a clause to append to the text of `about_claims`, or "".
+
+    The clause says that no node can reach all of the pod's bound volumes, or which resource the nodes that can are
+    short of.
+    """
     storage, nodes = cluster_state.part(Storage), cluster_state.nodes
     reached = nodes.alive[: nodes.n].copy()
     bound = [storage.volumes.get(claim.volume_name) for claim in task.volume_claims if claim.is_bound]

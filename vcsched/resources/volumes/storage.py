@@ -167,9 +167,10 @@ class Storage:
         return self._users_of(volume, "")
 
     def _offer(self, volume: Volume) -> Users:
-        """Add a free volume to its pool, or reserve it for the claim to which it is pre-bound.
+        """Make a free volume available: add it to its pool or, if it is pre-bound, reserve it for its claim.
 
-        If it is the first volume of its class, return the pods with unbound claims of that class.
+        Return the affected pods. If the volume is the first of its StorageClass, these are the pods with unbound claims
+        of that class. Otherwise there are none.
         """
         if not volume.is_free:
             return ()
@@ -193,7 +194,10 @@ class Storage:
             del self._kept[volume.claim]
 
     def _users_of(self, volume: Volume, before: str) -> Users:
-        """Update the claims that a volume belongs to, or belonged to `before`, and return their pods."""
+        """Update the claims that a changed volume affects, and return the pods that use these claims.
+
+        `before` is the key of the claim that the volume belonged to earlier.
+        """
         users: list[Task] = []
         for key in {volume.claim, before, *self._without_volume.pop(volume.name, ())}:
             claim = self.claims.get(key)

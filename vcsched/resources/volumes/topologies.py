@@ -23,9 +23,11 @@ if TYPE_CHECKING:
 class Topologies:
     """Tracks which CSI drivers each node has, with their topology keys.
 
-    `required` has the drivers whose CSIDriver sets `preventPodSchedulingIfMissing`. `partial` has the drivers that may
-    be missing on some node: those that were ever required, and those that some CSINode has lacked although another
-    lists them or they have a CSIDriver.
+    - `required`: the drivers whose CSIDriver sets `preventPodSchedulingIfMissing`.
+    - `partial`: the drivers that may be missing on some node.
+
+    A driver joins `partial` when it becomes `required`. It also joins when some CSINode lacks it, provided that the
+    driver has a CSIDriver or is listed in another CSINode.
     """
 
     def __init__(self, nodes: Mapping[str, Node], reading: Reading) -> None:

@@ -52,7 +52,10 @@ class _DeadEndError(Exception):
 
 
 class Allowance:
-    """The steps that a series of searches may take. Each search adds `FEW_STEPS`, and can take at most `STEPS`."""
+    """A budget of steps that a series of searches shares.
+
+    Each search adds `FEW_STEPS` to the budget, and may spend at most `STEPS`.
+    """
 
     __slots__ = ("left",)
 
@@ -146,7 +149,10 @@ class _Search:
     # ------------------------------------------------------------------ candidates
 
     def _result(self, option: Option, device: Device) -> bool | str:
-        """Return whether the selectors of class and request accept a device, or the error of one."""
+        """Return whether the selectors of both the class and the request accept a device.
+
+        If a selector fails with an error, return the error text.
+        """
         result = self._classes[option.class_name].result(device)
         if result is not True:
             return result and f"class {option.class_name}: {result}"
@@ -170,8 +176,10 @@ class _Search:
         return found
 
     def _candidates(self, claim: int, option: Option, enough: int) -> tuple[list[Device], str]:
-        """Return up to `enough` free devices that the selectors accept. An error of a selector ends the list, and is
-        returned with it: it matters only if the devices before it do not suffice."""
+        """Return up to `enough` free devices that the selectors accept, and the error of a selector, if any.
+
+        The list ends at the device that caused the error. The error matters only if the listed devices are too few.
+        """
         found: list[Device] = []
         holders = self._holders
         for pool, devices in self._site:
@@ -195,7 +203,10 @@ class _Search:
         return found, ""
 
     def _viable(self, number: int, option: Option, count: int) -> tuple[list[Device], int]:
-        """Return the devices that a request may still get, and how many of them the equal requests after it need."""
+        """Return the devices that request `number` may still get, and how many of them must be left for later requests.
+
+        Only the later requests that are interchangeable with this one count (see `EqualRequests`).
+        """
         claim, equal = self._requests[number][0], self._equal[number]
         devices = self._matching(claim, option)
         self._spend(len(devices))
@@ -223,7 +234,10 @@ class _Search:
         return self._free[option][0]
 
     def _leaves_enough(self, number: int, option: Option) -> bool:
-        """Return whether each later request of the claim that shares a constraint with this one can still be served."""
+        """Return whether the claim's later requests can still be served after the picks for request `number`.
+
+        Only the requests that share a constraint with `option` are checked.
+        """
         claim = self._requests[number][0]
         for later in range(number + 2, len(self._requests)) if self._equal and option.constraints else ():
             of, (other, *alternatives) = self._requests[later]
@@ -235,7 +249,7 @@ class _Search:
         return True
 
     def _is_held(self, claim: int, option: Option, device: Device) -> bool:
-        """Return whether this search has picked a device, so that the option cannot get it."""
+        """Return whether an earlier pick of this search keeps `option` from getting a device."""
         holders = self._holders.get(device, ())
         return claim in holders if option.is_admin else bool(holders)
 
@@ -276,8 +290,9 @@ class _Search:
         return False
 
     def _devices(self, number: int, option: Option, devices: list[Device], missing: int, later: int) -> bool:
-        """Pick `missing` more devices for a request, then continue with the next request; return whether all succeeded.
-        The last `later` devices are left for equal requests.
+        """Pick `missing` more of `devices` for request `number`, and then serve all later requests.
+
+        Return whether that succeeded. The last `later` devices are left for interchangeable requests.
         """
         claim = self._requests[number][0]
         for index in range(len(devices) - missing - later + 1):

@@ -39,12 +39,14 @@ class Choice:
 
 
 class ResourceClaim:
-    """The state of a ResourceClaim that exists or that a pod names. A claim that does not exist yet has the `spec` of
-    its template, if that is known.
+    """The state of a ResourceClaim that exists or that a pod names.
 
-    `allocated` has the devices in its status, and `held` those that count in the pools' usage now. `holders` are the
-    uids of the pods that were given a node and are not bound yet. `visible` and `hidden` count its users on nodes.
-    `awaited` counts the pipelined pods that wait for it to be deallocated; meanwhile it takes no new pod.
+    - `spec`: the claim's spec. A claim that does not exist yet has the spec of its template, if that is known.
+    - `allocated`: the devices in the claim's status.
+    - `held`: the devices that currently count as used in their pools.
+    - `holders`: the uids of the claim's pods that have a node and are not bound yet.
+    - `visible`, `hidden`: how many of the claim's pods on nodes are visible to filters, and hidden as victims.
+    - `awaited`: how many pipelined pods wait for the claim to be deallocated. No new pod may use it meanwhile.
     """
 
     __slots__ = (
@@ -96,9 +98,13 @@ class ResourceClaim:
 
 
 class PodClaims:
-    """The claims of one pod. `basis` is what they were derived from, and `unresolved` names an entry of
-    `spec.resourceClaims` whose claim has not been created yet. `backed` has the pod's extended resources that a device
-    class backs; the claim for them joins `claims` once it is chosen."""
+    """The ResourceClaims of one pod.
+
+    - `basis`: the inputs from which this object was built.
+    - `unresolved`: the name of an entry of `spec.resourceClaims` whose claim has not been created yet, or "".
+    - `backed`: the pod's extended resources that a device class backs. The scheduler makes a claim for them, and adds
+      it to `claims` once its devices are chosen.
+    """
 
     __slots__ = ("backed", "basis", "claims", "seat", "unresolved", "varies")
 
@@ -119,11 +125,14 @@ class PodClaims:
 
 
 class DeviceNeed:
-    """What the claims of a pod require of a node. Interned, and part of the pod's shape.
+    """What the ResourceClaims of a pod require of a node. It is part of the pod's shape; equal needs share one
+    instance.
 
-    `problem` says why no node can take the pod, or is "". `specs` are the claims that need devices, and `reaches` the
-    node selectors of those that have them. A need `is_wide` if it may take devices that several nodes can use.
-    `changed()` grows when such devices may have become free.
+    - `problem`: why no node can take the pod, or "".
+    - `specs`: the specs of the claims that still need devices.
+    - `reaches`: the node selectors of the claims that already have devices.
+    - `is_wide`: whether the pod may get devices that several nodes can use.
+    - `changed()`: a counter that grows when such multi-node devices may have become free.
     """
 
     __slots__ = (

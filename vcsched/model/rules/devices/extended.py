@@ -1,7 +1,8 @@
-"""Extended resources that a DeviceClass backs: the claim that the scheduler makes for a pod that requests them.
+"""Builds the claim that the scheduler makes for a pod whose extended resources are backed by a DeviceClass.
 
-Each container gets devices of its own. Init containers that end before the others start reuse the devices of later
-containers, and share one further request for what those do not cover. Names are those that kube-scheduler gives.
+Each container gets devices of its own. An init container that is not a sidecar reuses the devices of later containers.
+If those are too few, all such init containers share one further request for the rest. The names are the same as in
+kube-scheduler.
 """
 
 from typing import TYPE_CHECKING, NamedTuple
@@ -14,7 +15,11 @@ if TYPE_CHECKING:
 
 
 class Backed(NamedTuple):
-    """What a pod needs for one extended resource: `requests` as (name, count), `users` as (container, request)."""
+    """What a pod needs for one extended resource.
+
+    - `requests`: (request name, number of devices) pairs.
+    - `users`: (container name, request name) pairs.
+    """
 
     resource: str
     class_name: str

@@ -45,9 +45,12 @@ class Scope(NamedTuple):
 
 
 class Device:
-    """One device of a pool. `counters` is what it takes of the pool's shared counters while it is allocated.
-    `taints` are those of its slice and of DeviceTaintRules. `skipped` are the calls to its driver that the kubelet
-    must leave out."""
+    """One device of a pool.
+
+    - `counters`: what the device takes of the pool's shared counters while it is allocated.
+    - `taints`: the device's taints from its slice and from DeviceTaintRules.
+    - `skipped`: the calls to the device's driver that the kubelet must leave out.
+    """
 
     __slots__ = ("__weakref__", "counters", "driver", "name", "obj", "pool", "scope", "skipped", "taints")
 
@@ -69,8 +72,11 @@ class Device:
             consumed(capacity, 1)
 
     def attribute(self, name: str) -> DeviceAttribute | None:
-        """Return an attribute by its qualified name. Names in the driver's own domain may be published without it.
-        A list counts as absent: it is not read, so all lists would seem equal."""
+        """Return the value of an attribute, given its qualified name.
+
+        A driver may publish the attributes of its own domain without the domain prefix. An attribute whose value is a
+        list counts as absent, because lists are not parsed and would all seem equal.
+        """
         domain, _, identifier = name.partition("/")
         attributes = self.obj.attributes
         found = attributes.get(name) or (attributes.get(identifier) if domain == self.driver else None)
@@ -91,8 +97,11 @@ class Device:
 
 
 def consumed(capacity: DeviceCapacity, asked: int | None) -> int | None:
-    """Return a requested amount rounded up by the capacity's policy, or None if the policy does not allow it. Without
-    a request it is the policy's default, or else the whole capacity."""
+    """Return how much of a capacity a request consumes: `asked`, rounded up by the capacity's request policy.
+
+    Return None if the policy does not allow the amount. If `asked` is None, return the policy's default, or else the
+    whole capacity.
+    """
     policy = capacity.request_policy
     if asked is None:
         return amount(capacity.value if policy is None or policy.default is None else policy.default)
@@ -110,7 +119,10 @@ def consumed(capacity: DeviceCapacity, asked: int | None) -> int | None:
 
 
 class Usage:
-    """What is allocated of one pool, by device name. It outlives the slices, because claims do."""
+    """The allocations in one pool, by device name.
+
+    The usage is kept when the pool's slices are deleted, because claims may still hold the devices.
+    """
 
     __slots__ = ("consumed", "shares", "taken")
 
@@ -135,8 +147,9 @@ class Usage:
 class Pool:
     """The devices of one driver and pool name, in the order in which they are allocated.
 
-    `flaw` says why none can be allocated now, or is "". `node_name` is set if only that one node can use them.
-    `skips` says that some have `skipped` calls.
+    - `flaw`: why no device can be allocated now, or "".
+    - `node_name`: set if only this one node can use the devices.
+    - `skips`: whether any device has `Device.skipped` calls.
     """
 
     __slots__ = (
@@ -182,7 +195,7 @@ class Pool:
         return chosen is not None and chosen.driver in (None, self.driver) and chosen.pool in (None, self.name)
 
     def taint(self, rule: TaintRuleSpec) -> None:
-        """Add the taint of a rule to the devices that it selects, until the next `read`."""
+        """Add a DeviceTaintRule's taint to the devices that the rule selects. The next `read` removes the taint."""
         if rule.device_selector is not None and self.is_selected_by(rule):
             for device in self.devices:
                 if rule.device_selector.device in (None, device.name):

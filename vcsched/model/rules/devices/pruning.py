@@ -12,10 +12,13 @@ if TYPE_CHECKING:
 
 
 class EqualRequests(NamedTuple):
-    """Describes the requests that are interchangeable with one request, because they could swap exclusive devices.
+    """Describes where one device request stands among the requests that are interchangeable with it.
 
-    `previous` is the number of the last such request before it, or -1. `later` is how many devices the ones after it
-    need. In the first solution, interchangeable requests have their devices in ascending order.
+    Requests are interchangeable if they could swap their devices, and no device is shared. The search gives such
+    requests their devices in ascending order, as the first solution always has them.
+
+    - `previous`: the number of the nearest earlier interchangeable request, or -1.
+    - `later`: how many devices all later interchangeable requests need.
     """
 
     previous: int
@@ -23,7 +26,7 @@ class EqualRequests(NamedTuple):
 
 
 def equal_requests(requests: Sequence[tuple[int, tuple[Option, ...]]]) -> list[EqualRequests]:
-    """Return the `EqualRequests` of each request, which is given as the number of its claim and its options."""
+    """Return the `EqualRequests` of each request. A request is given as (number of its claim, its options)."""
     keys = [_signature(claim, options) or number for number, (claim, options) in enumerate(requests)]
     counts = [options[0].count or 0 for _, options in requests]
     needed: Counter[Hashable] = Counter()
@@ -39,7 +42,10 @@ def equal_requests(requests: Sequence[tuple[int, tuple[Option, ...]]]) -> list[E
 
 
 def _signature(claim: int, options: tuple[Option, ...]) -> Hashable | None:
-    """Return what decides which devices a request can have; None if it has alternatives or asks for all devices."""
+    """Return a key that is equal for interchangeable requests.
+
+    Return None for a request that has alternatives, asks for all devices, or has admin access.
+    """
     option = options[0]
     if len(options) > 1 or option.count is None or option.is_admin:
         return None
@@ -56,7 +62,7 @@ def by_attribute(devices: list[Device], name: str) -> dict[DeviceAttribute | Non
 
 
 def within_constraints(devices: list[Device], constraints: Sequence[DeviceConstraint], count: int) -> list[Device]:
-    """Return the devices that could belong to a set of `count` devices that meets each constraint."""
+    """Return the `devices` that could be among `count` devices which together meet all `constraints`."""
     for constraint in constraints:
         values = [device.attribute(constraint.match_attribute or constraint.distinct_attribute) for device in devices]
         sizes = Counter(values)

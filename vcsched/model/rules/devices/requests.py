@@ -55,7 +55,10 @@ class Class:
 
 
 def result_of(selectors: tuple[Selector, ...], device: Device, budget: Budget) -> bool | str:
-    """Return whether a device matches all selectors, or the error of the first that neither accepts nor refuses."""
+    """Return whether a device matches all selectors. If a selector fails with an error, return the error text instead.
+
+    The selectors are evaluated in order, up to the first one that is not true.
+    """
     for each in selectors:
         result = each.result(device, budget)
         if result is not True:
@@ -68,10 +71,12 @@ def _flaw_of(selectors: tuple[Selector, ...]) -> str:
 
 
 class Option:
-    """One way to satisfy a request: its `exactly`, or an entry of its `firstAvailable`.
+    """One way to satisfy a device request: the request's `exactly`, or one entry of its `firstAvailable`.
 
-    `name` is the one in allocation results. `count` is None for all matching devices. `constraints` has the indexes of
-    the claim's constraints that apply. All options of a claim share one `budget`.
+    - `name`: the request name that appears in allocation results.
+    - `count`: the number of devices; None means all matching devices.
+    - `constraints`: the indexes of the claim's constraints that apply to this option.
+    - `budget`: the cost limit for selectors, which all options of a claim share.
     """
 
     __slots__ = (
@@ -135,11 +140,11 @@ def _tolerates(toleration: DeviceToleration, taint: DeviceTaint) -> bool:
 
 
 class Spec:
-    """The parsed spec of a ResourceClaim. Equal specs share one instance. `requests` has the options of each request,
-    in order.
+    """The parsed spec of a ResourceClaim. Equal specs share one instance.
 
-    `written` has, by resource, the devices and capacities of the exact requests for a number of devices, without admin
-    access. That is all that Volcano counts against the quota of a queue (spec 05 §10.2).
+    - `requests`: the options of each request, in order.
+    - `written`: the devices and capacities that Volcano counts against a queue's quota, by resource (spec 05 §10.2).
+      Volcano counts a request only if it has a fixed number of devices, no alternatives and no admin access.
     """
 
     __slots__ = ("__weakref__", "_unread", "obj", "options", "requests", "written")

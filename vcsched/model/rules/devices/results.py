@@ -90,7 +90,11 @@ def is_available_on(status: ResourceClaimStatus, labels: dict[str, str], node_na
 
 
 def binding_state(status: ResourceClaimStatus) -> tuple[str, str]:
-    """Return a binding condition that is not true yet, and a failure condition that is true; each "" if none is."""
+    """Return (pending, failed) for the binding conditions of a claim's devices.
+
+    `pending` names a binding condition that is not true yet. `failed` names a failure condition that is true. Each is
+    "" if there is no such condition.
+    """
     pending = ""
     for result in status.allocation.devices.results if status.allocation is not None else ():
         if not result.binding_conditions:

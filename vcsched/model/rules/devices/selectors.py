@@ -1,8 +1,8 @@
-"""Device selectors: CEL expressions, each evaluated once for every kind of device and within a cost limit.
+"""Device selectors: CEL expressions that are evaluated within a cost limit, with cached results.
 
-Two devices are of one kind if they agree in what the expression reads. Most devices have a unique UUID or bus address,
-so the attributes that an expression names are found in its syntax tree. One that reaches attributes in any other way is
-evaluated once for each distinct device.
+Most devices have a unique UUID or bus address, so a cache by whole device would rarely help. Instead, the syntax tree
+shows which attributes an expression reads. Devices that agree in these attributes share one evaluation. If the tree
+does not show the attributes, the expression is evaluated once for each distinct device.
 """
 
 from collections.abc import Hashable
@@ -35,7 +35,7 @@ def has_runtime() -> bool:
 
 
 class Budget:
-    """What the selectors of one claim or class may still cost. Cached results are free."""
+    """The cost that the selectors of one claim or class may still spend on evaluations. Cached results cost nothing."""
 
     __slots__ = ("_devices", "left")
 
@@ -135,8 +135,10 @@ def selector(expression: str) -> Selector:
 
 
 def joined(selectors: tuple[Selector, ...]) -> Selector | None:
-    """Return one selector that is the conjunction of many, since starting the runtime costs more than a usual
-    expression. Return None if one is invalid or there are only a few, whose results are better cached separately.
+    """Combine many selectors into one by AND, since starting the runtime costs more than a usual expression.
+
+    Return None if any selector is invalid. Also return None for only a few selectors, whose results are better cached
+    separately.
     """
     if len(selectors) <= FEW or any(each.flaw for each in selectors):
         return None
@@ -144,8 +146,9 @@ def joined(selectors: tuple[Selector, ...]) -> Selector | None:
 
 
 def _in_order(texts: list[str]) -> str:
-    """Return an expression that joins `texts` by AND and stops at the first error, which `&&` does not. Each text gets
-    a line break, to end a trailing comment.
+    """Return an expression that joins `texts` by AND, and stops at the first error. CEL's `&&` would not stop there.
+
+    Each text gets a line break, to end a trailing comment.
     """
     half = len(texts) // 2
     return f"({_in_order(texts[:half])}) ? ({_in_order(texts[half:])}) : false" if half else f"{texts[0]}\n"

@@ -131,8 +131,9 @@ class Ascend(Kind):
         )
 
     def _trimmed(self, memory: int) -> tuple[int, str]:
-        """Return the memory and name of the smallest template with at least `memory`. If none is large enough, return
-        the memory of a whole card and "".
+        """Return (memory, name) of the smallest template that has at least `memory`.
+
+        If no template is large enough, return the memory of a whole card and "".
         """
         return next((each for each in self._templates if each[0] >= memory), (self._config.memory_allocatable, ""))
 

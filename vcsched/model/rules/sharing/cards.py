@@ -37,8 +37,12 @@ class Card(NamedTuple):
 
 
 class ContainerRequest(NamedTuple):
-    """What one container requests of shared devices: a number of `cards`, and on each of them `cores` and either
-    `memory` or a `percent` of its memory. `position` is the container's index among the pod's regular containers.
+    """What one container requests of shared devices.
+
+    - `cards`: the number of cards.
+    - `cores`: the cores on each card.
+    - `memory` or `percent`: the memory on each card, as an amount or as a percentage.
+    - `position`: the container's index among the pod's regular containers.
     """
 
     cards: int
@@ -56,8 +60,8 @@ class ContainerRequest(NamedTuple):
 class Request(NamedTuple):
     """What a pod requests of one kind of shared device.
 
-    The pod shares no card with pods that have one of its `marks`. With `is_optional`, it may also run on a node whose
-    device plugin hands out whole devices without the scheduler choosing them.
+    - `marks`: tags that keep pods apart. Two pods with a common mark never share a card.
+    - `is_optional`: the pod may also run on a node whose device plugin hands out whole devices by itself.
     """
 
     kind: str
@@ -77,9 +81,11 @@ class Request(NamedTuple):
 
 
 class Grant(NamedTuple):
-    """The part of one card that is granted to a container. `part` is the container's position in the pod, and `label`
-    its MIG slot or template. `requested` is the memory that it asked for, for protocols that write this amount to the
-    pod.
+    """The share of one card that is granted to a container.
+
+    - `part`: the container's position in the pod.
+    - `label`: the MIG slot or the template of the share.
+    - `requested`: the memory that the container asked for. Some protocols write this amount to the pod.
     """
 
     part: int

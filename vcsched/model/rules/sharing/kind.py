@@ -41,8 +41,9 @@ class Candidate(NamedTuple):
 class Kind:
     """The base class for the protocol of one device plugin that shares cards.
 
-    `resources` are the names by which pods request its cards; the kubelet calls the device plugin for the first.
-    `memory` and `cores` name the resources, if any, for which queues are charged the granted amount.
+    - `resources`: the resource names by which pods request the cards. The kubelet calls the device plugin for the first
+      name.
+    - `memory`, `cores`: the resource names under which queues are charged the granted memory and cores; "" for none.
     """
 
     noun: ClassVar[str] = "GPU"
@@ -73,7 +74,9 @@ class Kind:
         return ()
 
     def offered(self, cards: Cards) -> dict[str, int]:
-        """Return upper bounds for the resources that pods request and that the kubelet does not advertise."""
+        """Return upper bounds on what `cards` offer of the resources that the kubelet does not advertise, by resource
+        name.
+        """
         return {}
 
     def request(self, limits: Limits) -> Request | None:
@@ -102,7 +105,10 @@ class Kind:
         raise NotImplementedError
 
     def lock(self, request: Request) -> str:
-        """Return the node annotation that the device plugin removes when it has served a pod, or ""."""
+        """Return the key of the node annotation that serves as a lock for the device plugin, or "" if there is none.
+
+        The device plugin removes the lock when it has served a pod.
+        """
         return ""
 
     # ------------------------------------------------------------------ selection
@@ -124,8 +130,9 @@ class Kind:
         return candidates[:count]
 
     def alternatives(self, request: Request, cards: Cards, uses: Uses) -> Sequence[tuple[ContainerRequest, ...]]:
-        """Return the alternative container requests with which a node may serve a pod's request, the preferred one
-        first.
+        """Return the ways in which a node may serve a pod's request, the preferred way first.
+
+        Each way is a tuple of container requests.
         """
         return (request.parts,)
 
@@ -136,8 +143,10 @@ class Kind:
     def choose(
         self, request: Request, cards: Cards, uses: Uses, policy: str, cost: Cost | None, barred: frozenset[int]
     ) -> Picks | None:
-        """Choose cards for each container in turn, except those at `barred` positions. Returns None if one gets too
-        few. `cost` takes precedence over the order of the policy.
+        """Choose cards for each container of a pod. Return None if some container cannot get enough cards.
+
+        `barred` has the positions of the cards that must not be chosen. If `cost` is given, the cheapest cards are
+        preferred, and `policy` only breaks ties.
         """
         usable = [at for at, card in enumerate(cards) if at not in barred and self.accepts(card, request)]
         for parts in self.alternatives(request, cards, uses) if usable else ():
@@ -170,8 +179,11 @@ class Kind:
 
 
 def has_capacity(card: Card, use: Use, memory: int, cores: int, total_cores: int) -> bool:
-    """Return whether a card has the memory and cores for a container. One that requests 100 % of the cores gets the
-    card to itself, and one that requests none does not go to a card whose cores are all taken."""
+    """Return whether a card has enough free memory and cores for a container.
+
+    A container that requests 100 % of the cores needs the card to itself. A container that requests no cores cannot use
+    a card whose cores are all taken.
+    """
     if use.memory + memory > card.memory or use.cores + cores > total_cores:
         return False
     return not (use.containers and cores == total_cores == 100) and not 0 < total_cores <= use.cores
@@ -198,7 +210,10 @@ def by_id(entries: Sequence[tuple[str, Card]], where: str) -> dict[str, Card]:
 
 
 def encode(shares: Shares, card_type: str) -> list[str]:
-    """Return HAMi's `id,type,memory,cores:` for the cards of each container, and "" for one without cards."""
+    """Return HAMi's text for a pod's cards, as one string per container.
+
+    A string has `id,type,memory,cores:` for each card. It is "" for a container without cards.
+    """
     texts = [""] * (shares[-1][1].part + 1)
     for card_id, grant in shares:
         texts[grant.part] += f"{card_id},{card_type},{grant.requested},{grant.cores}:"

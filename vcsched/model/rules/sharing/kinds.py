@@ -34,8 +34,10 @@ def enabled_kinds(settings: Settings, config: DeviceConfig) -> dict[str, Kind]:
 
 
 def not_enabled(resources: Iterable[str]) -> str:
-    """Return a message that names the `deviceshare` argument to enable, if one of these resources is a part of a card;
-    otherwise "". The device plugin fails a pod for which the scheduler has not chosen a card.
+    """Return a message if one of `resources` asks for a share of a card; otherwise "".
+
+    The message names the `deviceshare` argument that enables the resource. Without it the scheduler chooses no card,
+    and the device plugin would fail the pod.
     """
     for name in resources:
         is_npu_part = name.startswith(keys.ASCEND_PREFIX) and name.endswith(("-memory", "-core"))

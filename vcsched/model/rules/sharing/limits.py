@@ -28,8 +28,10 @@ class Limits(NamedTuple):
     """What device plugins read of a pod: each container's limits of extended resources, and some annotations and
     labels.
 
-    Every container has an entry. `sidecars` are the indexes of the init containers that keep running. `marks` name the
-    pod's group if that group is spread over cards, and the exclusivity rules that the pod matches.
+    - `containers`, `init_containers`: the limits, with an entry for every container.
+    - `sidecars`: the indexes of the init containers that keep running.
+    - `marks`: tags that keep pods off each other's cards. There is one for each exclusivity rule that the pod matches,
+      and one for the pod's group if the group is spread over cards.
     """
 
     containers: tuple[Amounts, ...]
@@ -52,8 +54,10 @@ class Limits(NamedTuple):
         return max(most, running + sum(dict(amounts).get(resource, 0) for amounts in self.containers))
 
     def parts(self, count: str, memory: str, percent: str, cores: str) -> tuple[ContainerRequest, ...]:
-        """Return the request of each container that has a limit for the resources `count` or `memory`. A container that
-        names no memory gets all memory of its cards. Raises `SharingError`.
+        """Return a `ContainerRequest` for each container that has a limit for the resource `count` or `memory`.
+
+        All four arguments are resource names. A container that requests no memory gets all memory of its cards. Raises
+        `SharingError`.
         """
         if any(amount and name in (count, memory) for amounts in self.init_containers for name, amount in amounts):
             raise SharingError(f"an init container has a limit for {count}; only regular containers can share a card")

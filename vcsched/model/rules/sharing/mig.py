@@ -1,6 +1,7 @@
 """MIG: a card is partitioned by one of its known geometries, and a container gets one instance (spec 07 §8.6).
 
-A slot is written `GROUP-NUMBER`. The slots in use are among the marks of a card, and tie it to their geometry.
+The place of an instance is called a slot, and is written `GROUP-NUMBER`. The slots in use are recorded in the card's
+`marks`. While any slot is in use, the card must keep that slot's geometry.
 """
 
 from vcsched.model.rules.sharing.cards import Card, Geometry, Use, natural

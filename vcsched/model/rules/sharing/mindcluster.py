@@ -36,8 +36,8 @@ _IN_FLIGHT, _DVPP, _GROUP, _UNSTABLE = "in flight ", "dvpp ", "vgroup ", "unstab
 class Template(NamedTuple):
     """A vNPU template: a fixed part of an Ascend chip.
 
-    `dvpp` says whether the vNPU has the chip's video processor to itself (yes), shares it (null) or has none (no).
-    `fallback` is the template with fewer AI CPUs that a pod gets where this one does not fit.
+    - `dvpp`: whether the vNPU has the chip's video processor to itself ("yes"), shares it ("null") or has none ("no").
+    - `fallback`: the template with fewer AI CPUs that a pod gets if this template does not fit.
     """
 
     cores: int

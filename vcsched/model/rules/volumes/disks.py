@@ -10,7 +10,11 @@ if TYPE_CHECKING:
 
 
 class DiskUse(NamedTuple):
-    """One disk as a pod uses it. Two with the same `kind` and `name` and a common monitor are the same disk."""
+    """One inline disk as a pod uses it.
+
+    Two uses mean the same disk if they have the same `kind` and `name`. For Ceph they must also have a monitor in
+    common.
+    """
 
     kind: str
     name: str

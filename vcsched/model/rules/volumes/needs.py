@@ -16,16 +16,16 @@ if TYPE_CHECKING:
 class Need:
     """What a pod's volume claims require of a node. Equal needs share one instance.
 
-    `problem` says why no node can take the pod until a claim changes, or is "". `reaches` has the node constraints of
-    the claims' existing volumes, and `nodes` the nodes for which volumes are being provisioned.
-
-    `requirements` are those of the claims without a volume, smallest first; the last `made` of them always get a new
-    volume. `may_match` says that there are free volumes that the others could get.
-
-    `volumes` counts the volumes that the pod attaches to a node, by the resource that limits them. It leaves out the
-    volumes in `shared`, which other pods use too and which may be attached already. `exclusive` has the claims that
-    other pods also name although only one pod may use them. `drivers` has the CSI drivers of the pod's volumes that
-    some nodes lack.
+    - `problem`: why no node can take the pod until a claim changes, or "".
+    - `reaches`: the node constraints of the volumes that the claims already have.
+    - `nodes`: the nodes for which volumes are being provisioned.
+    - `requirements`: one entry for each claim without a volume, smallest first.
+    - `made`: how many entries at the end of `requirements` always get a new volume.
+    - `may_match`: whether free volumes exist that the other entries could get.
+    - `volumes`: how many volumes the pod attaches to a node, by the resource name of the attachment limit.
+    - `shared`: the volumes that other pods use too. They may be attached already, so `volumes` leaves them out.
+    - `exclusive`: the claims that only one pod may use, but that other pods name too.
+    - `drivers`: the CSI drivers that the pod needs and that some nodes lack.
     """
 
     problem: str
@@ -51,7 +51,8 @@ class Need:
 
     @property
     def changed(self) -> int:
-        """A counter that grows whenever a change of storage, and not of nodes or claims, may have changed which nodes
-        meet this need.
+        """A counter that grows when free volumes or storage capacity change in a way that may affect this need.
+
+        Changes of nodes or of claims do not count.
         """
         return max([max(each.offered, each.matched) for each in self.requirements], default=0)

@@ -14,10 +14,13 @@ if TYPE_CHECKING:
 
 
 class Choice:
-    """The volume chosen for an unbound claim: a free `volume`, or with None a new one to provision for `node`.
+    """The volume chosen for an unbound claim.
 
-    The choice lasts while any pod in `holders` relies on it; several pods may try a claim in one session. `is_sent`
-    says that the write to the API server has been sent, and `is_written` that it has succeeded.
+    - `volume`: the chosen free volume, or None if a new volume is to be provisioned for `node`.
+    - `holders`: the uids of the pods that rely on the choice. The choice is dropped with the last of them. Several pods
+      may try one claim in a session.
+    - `is_sent`: the write to the API server has been sent.
+    - `is_written`: that write has succeeded.
     """
 
     __slots__ = ("holders", "is_sent", "is_written", "node", "volume")

@@ -38,12 +38,14 @@ NOTHING = Offer(is_made=False)
 
 @dataclass(slots=True, eq=False, weakref_slot=True)
 class VolumeRequirement:
-    """What an unbound claim requires of its volume. Equal requirements share one instance, as the claims of one
-    template do.
+    """What an unbound claim requires of its volume.
 
-    `kept` is the reach of a volume that is pre-bound to this very claim. `offer` says where a new volume can be
-    provisioned. The counter `offered` grows whenever the offer may have changed, and `matched` whenever the set of
-    suitable free volumes may have.
+    Equal requirements, such as those from one claim template, share one instance.
+
+    - `kept`: if a volume is pre-bound to the claim, the nodes that can use that volume.
+    - `offer`: where a new volume can be provisioned.
+    - `offered`: a counter that grows whenever `offer` may have changed.
+    - `matched`: a counter that grows whenever the set of suitable free volumes may have changed.
     """
 
     class_name: str

@@ -1,8 +1,8 @@
-"""The cost of one evaluation, which depends on the expression and the device and never on the machine.
+"""The cost of one CEL evaluation. The cost depends on the expression and the device, and never on the machine.
 
-An evaluation cannot be interrupted, so its worst case is computed first, from upper bounds for the sizes of all values.
-Only regular expressions are metered while it runs, because their cost is known once they are compiled. A unit is one
-step of the runtime, or eight bytes that it copies or compares.
+An evaluation cannot be interrupted. So its worst case is computed first, from upper bounds on the sizes of all values.
+Only regular expressions are metered during the evaluation, because their cost is not known until they are compiled. One
+unit of cost is one step of the runtime, or eight bytes that the runtime copies or compares.
 """
 
 from collections.abc import Container
@@ -43,8 +43,11 @@ class Meter:
 
 
 def worst_case(tree: Node, callbacks: Container[str], domains: int, identifiers: int) -> int:
-    """Return the highest cost of an expression for a device with `domains` attribute domains and at most `identifiers`
-    names in each. `callbacks` names the functions that are written in Python. Raises `CostError`.
+    """Return the highest possible cost of evaluating an expression for one device. Raises `CostError`.
+
+    - `callbacks`: the names of the functions that are written in Python.
+    - `domains`: the number of the device's attribute domains.
+    - `identifiers`: the largest number of names in one domain.
     """
     estimate = _Estimate(callbacks)
     device = (4, domains, identifiers, *_TEXT)
@@ -59,7 +62,9 @@ class _Estimate(Meter):
         self._callbacks = callbacks
 
     def size(self, node: Node, scope: dict[str, Size], times: int) -> Size:
-        """Return the size of an expression's value, and spend the cost of evaluating it so many times."""
+        """Return a bound on the size of an expression's value. Also add the cost of `times` evaluations to the
+        total.
+        """
         self.spend(times)
         if node.kind == CONSTANT:
             return _widest(_SCALAR, *[(len(value),) for value in node.rest.values() if isinstance(value, bytes)])
@@ -95,7 +100,10 @@ class _Estimate(Meter):
 
 
 def _call(node: Node, sizes: list[Size]) -> tuple[int, Size]:
-    """Return the cost of a function and the size of its result. Its first argument can be a namespace."""
+    """Return the cost of a function call, and the size of its result.
+
+    `sizes` has the sizes of the arguments. The first of these may stand for the function's namespace.
+    """
     first, last = (sizes[0], sizes[-1]) if sizes else (_SCALAR, _SCALAR)
     units, length = [_units(each) for each in sizes], _bytes(first)
     size: Size

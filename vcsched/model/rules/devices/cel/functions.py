@@ -1,7 +1,7 @@
-"""The functions that Kubernetes adds to CEL, and those that `rewriting` redirects here.
+"""The functions that Kubernetes adds to CEL, and the functions that `rewriting` redirects here.
 
-The runtime has no opaque types for Python. Quantities and versions are therefore bytes in a canonical form, for which
-`==` gives the right answer, with a first byte that tells them apart.
+The runtime has no opaque types for Python. So quantities and versions are stored as bytes. The bytes are in a canonical
+form, so that `==` gives the right answer. The first byte tells a quantity from a version.
 """
 
 import re
@@ -102,7 +102,10 @@ def _regex(pattern: str) -> Any:
 
 
 def _find_all(text: str, pattern: str, limit: int = -1) -> list[str]:
-    """Return the matches. Compiling is charged each time, so that the cost does not depend on the cache."""
+    """Return the matches of `pattern` in `text`.
+
+    The cost of compiling the pattern is charged on every call, so that the cost does not depend on the cache.
+    """
     METER.spend(len(pattern))
     try:
         regex = _regex(pattern)

@@ -34,11 +34,13 @@ class CelError(ValueError):
 
 
 class Program:
-    """A compiled CEL expression. The constructor raises `CelError`, or `CostError` if the expression exceeds the cost
-    limit even for the smallest device.
+    """A compiled CEL expression.
 
-    `reads` has the attributes and capacities that it reads, or is None if it may read any. `spent` is the cost of the
-    last evaluation.
+    The constructor raises `CelError` for an invalid expression. It raises `CostError` if the expression exceeds the
+    cost limit even for the smallest device.
+
+    - `reads`: the attributes and capacities that the expression reads; None if it may read any.
+    - `spent`: the cost of the last evaluation.
     """
 
     def __init__(self, expression: str) -> None:

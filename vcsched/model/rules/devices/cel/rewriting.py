@@ -1,7 +1,8 @@
-"""One pass over an expression that finds what it reads of a device, and rewrites what cel-cpp does differently.
+"""One pass over a CEL expression. It finds which device fields are read, and adapts the expression to cel-cpp.
 
-In Kubernetes, `device.attributes` and `device.capacity` give an empty map for an unknown domain. The runtime takes only
-plain maps, so each lookup in them gets that default, also through a variable.
+In Kubernetes, `device.attributes` and `device.capacity` give an empty map for an unknown domain. The cel-cpp runtime
+takes only plain maps. So each lookup in these two maps is rewritten to have that default, even a lookup through a
+variable.
 """
 
 from typing import NamedTuple
@@ -33,8 +34,11 @@ _DEVICE, _DOMAINS, _IDENTIFIERS, _VALUE = range(4)
 
 
 class _Place(NamedTuple):
-    """The part of the `device` variable to which a sub-expression refers. `level` is the number of lookups that lead to
-    the part, and `keys` are their keys if all are constants. A list of parts has a `level` one below that of its items.
+    """The part of the `device` variable to which a sub-expression refers.
+
+    - `level`: how many lookups lead from `device` to this part. The level of a list of parts is one less than the level
+      of its items.
+    - `keys`: the keys of these lookups, or None if any key is not a constant.
     """
 
     level: int
@@ -46,7 +50,10 @@ _Scope = dict[str, _Place | None]
 
 
 def rewritten(tree: Node) -> tuple[Node, tuple[Read, ...] | None]:
-    """Return the tree for the runtime, and the attributes and capacities that it reads, or None if it may read any."""
+    """Return (the tree rewritten for the runtime, the attributes and capacities that the expression reads).
+
+    The second item is None if the expression may read any of them.
+    """
     rewriter = _Rewriter()
     tree, place = rewriter.visit(tree, {"device": _Place(_DEVICE, ())})
     rewriter.use(place)
@@ -69,7 +76,7 @@ class _Rewriter:
                 self.reads_any = True
 
     def visit(self, node: Node, scope: _Scope) -> tuple[Node, _Place | None]:
-        """Return the new node, and the part of the device that is its value."""
+        """Rewrite a syntax node. Return the new node, and the part of `device` that it evaluates to, if any."""
         name = node.name
         if node.kind == VARIABLE:
             return node, _Place(_DEVICE, ()) if name == ".device" else scope.get(name)
@@ -119,8 +126,9 @@ class _Rewriter:
 
 
 def _call(node: Node) -> Node:
-    """Rewrite a call for its implementation in `functions`, which can neither take an argument of unknown type nor
-    return an optional value.
+    """Rewrite a call so that it suits the Python implementation in `functions`.
+
+    Those implementations cannot take an argument of unknown type, and cannot return an optional value.
     """
     if _OWN.get(node.name) in (0, len(node.parts)):
         return call(f"@{node.name}", listed(node.children))

@@ -17,10 +17,13 @@ _PARTS = {SELECT: (1,), CALL: (1, 3), LIST: (1,), STRUCT: (2,), ENTRY: (3, 4), L
 
 
 class Node(NamedTuple):
-    """An expression. `parts` has its children with their field numbers, and `rest` has its other fields.
+    """One node of an expression's syntax tree.
 
-    The children of a loop, which is what a macro expands to, are its range, the accumulator's first value, the
-    condition, the step and the result.
+    - `parts`: the children, each with its protobuf field number.
+    - `rest`: the other protobuf fields.
+
+    A macro expands to a loop node. The children of a loop are: the range, the accumulator's first value, the condition,
+    the step and the result.
     """
 
     kind: int

@@ -1,7 +1,7 @@
 """Moves a job's attempt to get nodes from an autoscaler through its phases, and through the pause after a failure.
 
-A job asks, and a gang holds its nodes, while a pool that suits it is growing, and a little longer. Then it releases
-them, so that the autoscaler removes the nodes which it cannot use.
+A job asks for nodes as long as a suitable pool is growing, and a little longer. During that time, a gang holds the
+nodes that have arrived. Afterwards the gang releases these nodes, so that the autoscaler can remove them.
 """
 
 import logging
@@ -132,11 +132,12 @@ def let_go(ssn: Session, job: Job, state: ScaleUp, room: Room, cause: str, has_c
 
 
 def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
-    """Update the state of a job whose attempt to get nodes has failed, and return whether to end its pause.
+    """Update the state of a job whose attempt to get nodes has failed, and return whether to end the job's pause.
 
-    The pause ends if the job would fit a domain that grew back to its earlier size. For a job that a queue capability
-    holds back, it also ends after a day: no capability is held for such a job after a failure, so it would never ask
-    again.
+    The pause ends if the job would fit a domain once that domain had grown back to its earlier size.
+
+    If a queue capability blocks the job, the pause also ends after a day. No capability is held for such a job after a
+    failure, so otherwise the job would never ask again.
     """
     state.has_pool = state.has_pool or room.has_pool
     would_fit = max(room.capacity.values(), default=0.0) >= state.pods

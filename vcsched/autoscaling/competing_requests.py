@@ -46,10 +46,11 @@ def compete(one: Task | None, other: Task | None) -> bool:
 
 
 def preemptors_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Job]:
-    """Return the jobs that might evict a gang as soon as it starts.
+    """Return the jobs that might evict a gang as soon as the gang starts.
 
-    Call it when all the gang's nodes are ready, so that queue shares include them. Jobs that still expect new nodes
-    count only if the autoscaler refused them or the gang, which shows that the pool is full.
+    Call this when all the gang's nodes are ready, so that queue shares include these nodes. A job that still expects
+    new nodes counts only if the autoscaler has refused that job or the gang. Such a refusal shows that the pool is
+    full.
     """
     if gang.partially_bound or not ssn.configuration.may_evict:
         return []

@@ -55,7 +55,8 @@ class Growth:
     def suits(self, cluster_state: ClusterState, task: Task, *, is_refused: bool) -> bool:
         """Return whether a growing pool suits a pod.
 
-        A node group that grows for unknown pods is assumed to, unless the autoscaler has refused this pod.
+        If it is unknown for which pods a node group grows, the group is assumed to suit the pod, unless the autoscaler
+        has refused this pod.
         """
         if (key := (task.form, is_refused)) not in self._suits:
             unknown = set() if is_refused else set(cluster_state.part(Autoscaler).found.groups).difference(self._buyers)

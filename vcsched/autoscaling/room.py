@@ -22,10 +22,16 @@ if TYPE_CHECKING:
 
 
 class Room(NamedTuple):
-    """How many pods of a form fit the nodes of each domain, when empty (`capacity`) and now (`free`). `newest` is the
-    creation time of the youngest node with a free slot, and `bought` are the autoscaler's nodes with a free slot.
-    `has_pool` is set if any node of the autoscaler suits the form, free or not. A leaving node counts as
-    used, because it may still count in its pool's size."""
+    """How many pods of one form fit the nodes of each domain.
+
+    - `capacity`: how many pods fit if the nodes are empty.
+    - `free`: how many pods fit now.
+    - `newest`: the creation time of the youngest node that has a free slot.
+    - `bought`: the autoscaler's nodes that have a free slot.
+    - `has_pool`: whether any node of the autoscaler suits the form, even a full node.
+
+    A node that is being removed counts as used, because it may still count in its pool's size.
+    """
 
     capacity: dict[str, float]
     free: dict[str, float]

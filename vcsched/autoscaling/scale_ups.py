@@ -93,9 +93,13 @@ class ScaleUps(NodeScaling):
         return bool(self._ssn.diagnoser.over_capabilities(job))
 
     def refuses_mixture(self, gang: Job, state: ScaleUp) -> bool:
-        """Make a gang ask for nodes of one GPU type if its new nodes are of several and none suffices; return whether
-        it did. Call it when the gang's last node is ready; it acts once per gang. Mixtures arise because an autoscaler
-        turns to another type when a group is full, and knows nothing of gangs.
+        """Make a gang ask for nodes of a single GPU type if its new nodes have mixed types. Return whether it now asks.
+
+        Nothing happens if the nodes of one type already suffice. Call this when the gang's last node is ready. It acts
+        only once per gang.
+
+        Types get mixed because an autoscaler knows nothing of gangs, and turns to another type when a node group is
+        full.
         """
         if state.task is None or state.types is not None or state.label or state.cause or gang.partially_bound:
             return False
@@ -321,8 +325,11 @@ class ScaleUps(NodeScaling):
     def _asks(self, job: Job, state: ScaleUp) -> bool:
         """Return whether a job asks the autoscaler for nodes now.
 
-        It does during an attempt. After a failed one, a job with a reservation may go on. So may a single pod, unless
-        another job waits for the same capability, which hopeless requests would otherwise fill for ever.
+        A job asks during an attempt. After a failed attempt, two kinds of job may go on asking:
+
+        - A job with a reservation.
+        - A single pod, unless another job waits for the same queue capability. Otherwise hopeless requests would fill
+          that capability for ever.
         """
         if state.is_open or (state.keeps_asking and self._wanted.isdisjoint(self._ssn.limits.over(job))):
             return True

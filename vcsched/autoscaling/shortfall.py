@@ -94,9 +94,11 @@ def _looks_empty(node: Node | None) -> bool:
 class Shortfall:
     """The pods for which a job needs new nodes, and the constraints on those nodes.
 
-    `needed` has the job's `needed_tasks`; `tasks` adds further pending pods. `task` is the needed pod that requests
-    most of the most expensive resource (GPUs first); `pods` counts the needed pods with an equal request. `by_type` has
-    the most that `tasks` may take of each GPU type that a capability limits.
+    - `needed`: the job's `needed_tasks`.
+    - `tasks`: the `needed` pods, plus further pending pods.
+    - `task`: the needed pod with the largest request for the most expensive resource (GPUs first).
+    - `pods`: the number of needed pods with the same request as `task`.
+    - `by_type`: for each GPU type that a capability limits, the most that `tasks` may take.
     """
 
     def __init__(self, ssn: Session, job: Job) -> None:
@@ -182,8 +184,14 @@ class Shortfall:
         return any(all(part.accepts(value) for part in term if part.key == label) for term in terms_of(self._ssn, task))
 
     def _node_groups(self) -> list[Requirement]:
-        """Return the requirement that a node is in the queue's node groups. Omit it after a failed attempt if no node
-        suits the pod and no pool lists the group label, which an autoscaler may know only from existing nodes."""
+        """Return the requirement that a new node is in one of the queue's node groups.
+
+        The requirement is left out if all of these hold:
+
+        - An earlier attempt has failed.
+        - No existing node suits the pod.
+        - No pool lists the node group label. An autoscaler may know that label only from existing nodes.
+        """
         ssn, groups, state = self._ssn, self._ssn.usable.groups_of(self._job), self._job.scale_up
         if not groups or None in groups:
             return []

@@ -52,7 +52,13 @@ class Lines:
 class RetryCandidates:
     """The jobs that an action should try. `untried` are the jobs that are not blocked. `met` maps each met retry
     condition to its blocked jobs; there can be thousands, so they are read queue by queue. `partial_gangs` are the
-    partially bound gangs among the blocked candidates."""
+    partially bound gangs among the blocked candidates.
+
+    - `untried`: the jobs that are not blocked.
+    - `met`: the blocked jobs of each retry condition that is met. There can be thousands, so they are read queue by
+      queue.
+    - `partial_gangs`: the partially bound gangs among these blocked jobs.
+    """
 
     def __init__(self, untried: list[Job], partial_gangs: list[Job], met: dict[RetryCondition, Lines]) -> None:
         self.untried = untried
@@ -163,9 +169,11 @@ class BlockedJobs:
     def _size_class(self, conditions: list[RetryCondition]) -> list[RetryCondition]:
         """Return the retry conditions under which to index a blocked job.
 
-        A job that waits only for one node to fit its request is indexed under a size class, which similar requests
-        share. Any other job keeps its own conditions. While a class fits a node, its jobs are checked one by one. A
-        class therefore takes only one job of each condition, and none while it already fits.
+        A job that waits only for one node to fit its request is indexed under a *size class*: a rounded-down request
+        that similar jobs share. Any other job keeps its own conditions.
+
+        While some node fits a size class, the jobs of the class are checked one by one. To keep that cheap, a class
+        takes only one job per original condition, and takes no job while a node already fits the class.
         """
         if len(conditions) != 1 or (request := conditions[0].request) is None or conditions[0] in self._in_size_class:
             return conditions

@@ -110,14 +110,12 @@ class Explained(Point[Callable[..., bool]]):
     ) -> None:
         """Register a function, with optional functions that describe its refusals.
 
-        `why(*args)` returns one sentence, with numbers, that explains the refusal, or a whole `Why`.
-
-        `hint(*args)` returns a `RetryHint` that says what must change before the answer can differ, or None if any
-        change may do.
-
-        `alike(task)` returns a key that is equal for tasks of one shape and queue that get the same answer.
-
-        `under(queue, task)` returns the `Limit`s that refuse the task: whose pods count, and with which resources.
+        - `why(*args)`: returns one sentence, with numbers, that explains the refusal, or a whole `Why`.
+        - `hint(*args)`: returns a `RetryHint` that says what must change before the answer can differ, or None if any
+          change may do.
+        - `alike(task)`: returns a key. Tasks with the same shape, queue and key get the same answer.
+        - `under(queue, task)`: returns the `Limit`s that refuse the task. A `Limit` says whose pods count, and with
+          which resources.
         """
         super().add(plugin, function)
         if why is not None:
@@ -135,8 +133,11 @@ class Explained(Point[Callable[..., bool]]):
         return all(entry.function in self._hints for entry in self.registered)
 
     def speaker(self, *args: Any) -> Callable[[], str | Why] | None:
-        """Return a function that gives the explanation of the first plugin that refuses, or None if it has none. The
-        function may be called later, after the attempt has been undone."""
+        """Return a function that explains the refusal of the first plugin that refuses.
+
+        Return None if that plugin gives no explanations. The returned function may be called later, after the attempt
+        has been undone.
+        """
         for entry in self.registered:
             if bool(entry.function(*args)) is self.bad:
                 why = self._whys.get(entry.function)
@@ -197,10 +198,13 @@ class Vote[T](Point[Callable[[T], int]]):
         is_limit: bool = False,
         overrules_shortage: bool = False,
     ) -> None:
-        """Register a function that votes PERMIT, ABSTAIN or REJECT. Set `unblocks` if the plugin itself unblocks a job
-        when it starts to permit it. Set `on_shortage` if it rejects for lack of resources that evictions could free,
-        `is_limit` if no earlier tier may overrule its rejection, and `overrules_shortage` if its permit counts despite
-        a shortage in any tier."""
+        """Register a function that votes PERMIT, ABSTAIN or REJECT.
+
+        - `unblocks`: the plugin itself unblocks a job when the plugin starts to permit the job.
+        - `on_shortage`: the plugin rejects for lack of resources that evictions could free.
+        - `is_limit`: no earlier tier may overrule the plugin's rejection.
+        - `overrules_shortage`: the plugin's permit counts even if a plugin of any tier rejects for lack of resources.
+        """
         super().add(plugin, function)
         if overrules_shortage:
             self._overruling.add(plugin.name)

@@ -1,7 +1,8 @@
-"""Handles exceptions from plugins. An exception ends the turn of the job being handled, and affects no other job.
+"""Handles exceptions from plugins. An exception ends the work on the current job, and affects no other job.
 
-The traceback identifies the plugin, so calls to plugins need no handler each: an action wraps each job in
-`Session.guard`. The errors of one line of code are logged once with a traceback, and then counted once a minute.
+An action wraps the work on each job in `Session.guard`. The traceback identifies the plugin, so single calls to plugins
+need no handler. The errors from one line of code are logged once with a traceback. After that, their count is logged
+once a minute.
 """
 
 import logging
@@ -71,7 +72,10 @@ class Faults:
 
 
 def _origin(error: BaseException) -> tuple[str, int] | None:
-    """Return the file and line that raised an error. They group errors better than a message, which may name a job."""
+    """Return the file and line that raised an error.
+
+    Errors are grouped by this location and not by message, because a message may name a job.
+    """
     frames = list(walk_tb(error.__traceback__))
     return (frames[-1][0].f_code.co_filename, frames[-1][1]) if frames else None
 

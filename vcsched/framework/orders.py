@@ -25,15 +25,15 @@ class Order[T](Point[Callable[[T, T], int]]):
     """An extension point for an order. `compare(a, b)` is negative if a comes first, and 0 if no plugin has a
     preference.
 
-    A plugin may register a `key` with its comparison: a function that returns a number, a string or a tuple of these,
-    gives the same order, and does not change until the item itself is placed or evicted. If every plugin gives one,
-    items are keyed once instead of being compared. With `lasts`, the key also holds in later sessions while neither the
-    item nor the cluster's capacity changes. An item for which a custom plugin's key fails comes last.
+    A plugin may register these options with its comparison:
 
-    `waiting(items)` may return a priority queue of the plugin's own, which is used if no other plugin is registered.
-    Only the item that was popped last is pushed again.
-
-    A plugin that registers with `breaks_ties` is asked after all others, whatever its tier.
+    - `key`: a function that returns a number, a string or a tuple of these. The key must give the same order as the
+      comparison, and must not change until the item itself is placed or evicted. If every plugin gives a key, items are
+      sorted by key instead of being compared. An item for which a custom plugin's key fails comes last.
+    - `lasts`: the key also holds in later sessions, while neither the item nor the cluster's capacity changes.
+    - `waiting(items)`: may return the plugin's own priority queue, which is used if no other plugin is registered. Only
+      the item that was popped last is pushed again.
+    - `breaks_ties`: the plugin is asked after all other plugins, whatever its tier.
     """
 
     def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
@@ -71,7 +71,10 @@ class Order[T](Point[Callable[[T, T], int]]):
             self.functions = [entry.function for entry in self.registered]
 
     def waiting(self, items: Collection[T]) -> Waiting[T] | None:
-        """Return a plugin's own priority queue of the items; None unless it is the only plugin and provides one."""
+        """Return a plugin's own priority queue of the items.
+
+        Return None unless exactly one plugin is registered and that plugin provides a priority queue.
+        """
         make = self._waiting.get(self.registered[0].plugin) if len(self.registered) == 1 else None
         return make(items) if make is not None else None
 
@@ -133,7 +136,10 @@ def _comparable(key: object) -> tuple[str, Any]:
 
 
 def queue_less(points: Points, a: Queue, b: Queue) -> bool:
-    """Return whether queue a comes before b: by the plugins, then whose turn it is to borrow, then by age and name."""
+    """Return whether queue a comes before queue b.
+
+    The plugins decide first. On a tie, the queue that borrowed less recently comes first. Age and name decide last.
+    """
     answer = points.queue_order.compare(a, b)
     if answer:
         return answer < 0
@@ -166,10 +172,10 @@ def job_less(points: Points, a: Job, b: Job) -> bool:
 
 
 def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] = ()) -> Waiting[Job]:
-    """Return a priority queue of jobs, for actions that change a job only while it is popped.
+    """Return a priority queue of jobs. An action may change a job only while the job is popped.
 
-    `refused` are lines of blocked jobs to include, each with its retry condition. Their order is cached between
-    sessions, and a line is dropped as soon as its condition is no longer met.
+    `refused` has lists of blocked jobs to include, each list with its retry condition. The order within a list is
+    cached between sessions. A list is dropped as soon as its condition is no longer met.
     """
     key = ssn.job_order.sort_key()
     waiting: Waiting[Job]
@@ -226,9 +232,13 @@ def revalidate_lines(ssn: Session) -> None:
 
 
 def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Queue], bool]) -> dict[Queue, Job]:
-    """Return the first pending job, in job order, of each queue. `of` filters the queues and `accepts` the jobs. If the
-    job order is cached, a line of blocked jobs is read only up to its first accepted job, or until it cannot beat the
-    best job of the other lines."""
+    """Return the first pending job, in job order, of each queue.
+
+    Only queues for which `of(queue)` is true count, and only jobs for which `accepts(job)` is true.
+
+    Blocked jobs are kept in lists, one per queue and retry condition. If the job order is cached, each list is read
+    only until no later job in the list can be the queue's first job.
+    """
     cluster, key = ssn.cluster_state, ssn.job_order.sort_key()
     first: dict[Queue, Job] = {}
 
@@ -332,8 +342,10 @@ def task_less(points: Points, a: Task, b: Task) -> bool:
 def victim_less(points: Points, preemptor: Task) -> Callable[[Task, Task], bool]:
     """Return `less(a, b)`, which says whether victim a is evicted before b for this preemptor (spec 03 §7.5).
 
-    Victims without a job come first. Those of one queue follow the reverse job order. Those of different queues follow
-    the plugins' victim queue order, or else the reverse queue order. The reverse task order breaks ties.
+    - Victims without a job come first.
+    - Victims in the same queue follow the reverse job order.
+    - Victims in different queues follow the plugins' victim queue order, or else the reverse queue order.
+    - The reverse task order breaks ties.
     """
     home = preemptor.job.queue if preemptor.job is not None else None
 

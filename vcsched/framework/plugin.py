@@ -96,13 +96,19 @@ class Plugin:
         """End the session: set conditions and metrics. Plugins are closed in reverse order."""
 
     def shape_key(self, pod: Pod) -> Hashable:
-        """Return what this plugin's filters or scores read of a pod beyond its requests, selectors, affinity,
-        tolerations, spread, ports and images. Pods that differ in it never share a cached answer."""
+        """Return the extra pod data that this plugin's filters or scores read.
+
+        Requests, selectors, affinity, tolerations, spread, ports and images need not be included. Two pods with
+        different keys never share a cached answer.
+        """
         return None
 
     def queue_key(self, queue: Queue) -> Hashable:
-        """Return what this plugin's filters or scores read of a pod's queue. Pods whose queues differ in it never share
-        a cached answer. It is called for every placement, so it should look up a value that `open` has prepared."""
+        """Return the data that this plugin's filters or scores read from a pod's queue.
+
+        Two pods whose queues have different keys never share a cached answer. This method is called for every
+        placement, so it should only look up a value that `open` has prepared.
+        """
         return None
 
     def past_use(self, queue: Queue) -> list[PastUse]:

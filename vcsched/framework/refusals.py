@@ -139,10 +139,11 @@ class Refusals:
             job.refusal.text = refusal.text if refusal is not None else ""
 
     def _find_limited_nodes(self, job: Job) -> None:
-        """Add to a job's fit errors the free nodes that its queue's limits forbid.
+        """Add the free nodes that the queue's limits forbid to a job's fit errors.
 
-        The node search names only the first filter that refuses a node, such as a reservation, which may outlast the
-        limit. If any node is added, the job is also retried whenever resources are freed.
+        The node search names only the first filter that refuses a node, such as a reservation. That refusal may last
+        longer than the queue's limit does. If any node is added here, the job is also retried whenever resources are
+        freed.
         """
         ssn, revised = self._ssn, {}
         for fit, uid in {fit: uid for uid, fit in job.fit_errors.items() if uid in job.pending}.items():

@@ -34,15 +34,13 @@ class Filters(Point[Callable[..., Any]]):
     ) -> None:
         """Register a filter: `function(task, node) -> Fit | None`, an equivalent `vector(ask, nodes, verdict)` or both.
 
-        `applies(ask)` returns False if the filter cannot fail for the shape, which skips it. It is called once per
-        shape, so it must not depend on nodes or pods.
-
-        `version(ask)` is for `reads` "pods", "storage", "job" and "node": the answer is cached while the version is
-        the same.
-
-        `hint(ask, openings) -> RetryHint | None` is for `reads="job"`. Its measure is an upper bound on how many of
-        the pods that `openings` counts the filter allows for this job. Without a hint, a job that the filter refuses
-        is retried after every change while the nodes have free resources for it.
+        - `applies(ask)`: returns False if the filter cannot fail for the shape. The filter is then skipped. `applies`
+          is called once per shape, so it must not depend on nodes or pods.
+        - `version(ask)`: for `reads` "pods", "storage", "job" and "node". The filter's answer is cached while the
+          version stays the same.
+        - `hint(ask, openings) -> RetryHint | None`: for `reads="job"`. `openings` counts how many pods fit. The hint's
+          measure is an upper bound on how many of these pods the filter allows for this job. Without a hint, a job that
+          the filter refuses is retried after every change, as long as the nodes have free resources for the job.
         """
         opening = self._opening(plugin)
         if opening is not None:
@@ -112,11 +110,13 @@ class Limit(NamedTuple):
 class Spares(NamedTuple):
     """Callbacks with which a plugin that computes queue shares lets reclaim narrow its search for victims.
 
-    `could(queue, request)`: whether the queue can spare such a pod now, for any reclaimer. The answer depends only on
-    the queue's usage as long as `since` is the same object. `under(queue, task)`: the limit that holds the task back,
-    if any. `wants(queue)`: whether the queue may reclaim for any pod at all. `most(queue, request)`: the highest
-    priority of a job in the queue that could lose such a pod; None if priorities do not matter. `crowded(task)`: queues
-    and node rows where this task may evict pods although `could` says no.
+    - `could(queue, request)`: whether the queue can spare a pod with this request now, for any reclaimer. As long as
+      `since` is the same object, the answer depends only on the queue's usage.
+    - `under(queue, task)`: the limit that blocks the task, if any.
+    - `wants(queue)`: whether the queue may reclaim for any pod at all.
+    - `most(queue, request)`: the highest priority among the queue's jobs that could lose a pod with this request. None
+      if priorities do not matter.
+    - `crowded(task)`: the queues and node rows where this task may evict pods although `could` says no.
     """
 
     could: Callable[[Queue, Request], object]
@@ -130,10 +130,12 @@ class Spares(NamedTuple):
 class TakesBack(NamedTuple):
     """A plugin's tests of whether a victim's queue could later reclaim the resources that it loses.
 
-    The queue could if `claims` and `owes` both hold. `claims(home, victim)`: after the eviction, the victim's queue
-    would be entitled to a pod with the victim's request. `owes(queue, request)`: the reclaiming queue would exceed its
-    share with one more pod of that request. `lacks(home, victim)`: without the victim, its queue would be below its
-    share of some resource that it requests.
+    The victim's queue, `home`, could reclaim them if `claims` and `owes` both hold.
+
+    - `claims(home, victim)`: after the eviction, `home` would be entitled to a pod with the victim's request.
+    - `owes(queue, request)`: the reclaiming queue would exceed its share with one more pod of that request.
+    - `lacks(home, victim)`: without the victim, `home` would be below its share of some resource that the victim
+      requests.
     """
 
     claims: Callable[[Queue, Request], object]
@@ -225,8 +227,10 @@ class Victims(Point[VictimFunction]):
         return found if any(all(any(map(could, found)) for could in tier) for tier in self._objectors) else []
 
     def losers(self, jobs: Iterable[Job]) -> Iterable[Job]:
-        """Return a superset of the jobs that could lose a pod: the plugins' own lists if every tier has one, otherwise
-        `jobs`."""
+        """Return a superset of the jobs that could lose a pod.
+
+        If a plugin of every tier lists such jobs, the result comes from these lists. Otherwise the result is `jobs`.
+        """
         if self._restart or len(self._listed) < len(self._objectors):
             return jobs
         return [job for listed in self._listed for job in listed()]

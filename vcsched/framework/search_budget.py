@@ -1,12 +1,14 @@
-"""Limits a session's work on searches that start no job, so that jobs that cannot start do not delay the others.
+"""Limits a session's work on searches that start no job, so that jobs that cannot start do not delay other jobs.
 
-Failed victim searches, reservation plans, and the device searches inside both share the budget. It is counted in steps,
-so a replay is the same on every machine. A step is a tentative change of a node, a backtracking step of the device
-allocator, or other work that takes about as long.
+One budget covers failed victim searches, reservation plans, and the device searches inside both. The budget is counted
+in steps, so a replay is the same on every machine. A *step* is a tentative change of a node, a backtracking step of the
+device allocator, or other work that takes about as long.
 
-Searches take turns in rounds: once the budget is used up, the next session continues with the searches that have not
-run. Searches that have not failed recently have a second budget, so that a new job does not wait for a round. The queue
-that has used up the second budget gets a third one until its burst of new jobs is over.
+Each search runs once per *round*, and a round can span several sessions. When the budget is used up, the next session
+continues with the searches that have not run yet.
+
+Searches that have not failed recently have a second budget, so that a new job does not wait for a round. If a queue
+uses up the second budget, that queue gets a third budget until its burst of new jobs is over.
 """
 
 from collections import Counter
@@ -74,7 +76,11 @@ class SearchBudget:
         self._is_unfinished = False
 
     def end(self, steady: float) -> None:
-        """Record when a session ends. Only time between sessions earns steps, or a slow one would slow the next."""
+        """Record when a session ends.
+
+        The budget grows only with the time between sessions. Otherwise a slow session would give the next session a
+        larger budget, and make that session slow too.
+        """
         self._ended = steady
 
     def allows(self, search: Hashable, job: Job | None = None) -> bool:

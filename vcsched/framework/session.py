@@ -230,8 +230,10 @@ class Session(Points):
         self.accounting.set_phase(job, "Inqueue")
 
     def guard(self, job: Job, action: str = "") -> Guard:
-        """Return a context in which a plugin's error ends only this job's turn. If `action` is given, the job is then
-        blocked for that action until something changes."""
+        """Return a context manager in which a plugin's error ends only the work on this job.
+
+        If `action` is given, an error also blocks the job for that action until something changes.
+        """
         self.cluster_state.job_in_turn = job.key
         return Guard(self, job, action)
 
@@ -269,8 +271,11 @@ class Session(Points):
             self.pass_over(job)
 
     def pass_over(self, job: Job) -> None:
-        """Mark an admitted job as unable to start. It keeps its phase, but its minimum no longer keeps other jobs from
-        being admitted, unless `keeps_minimum` says so."""
+        """Mark an admitted job as unable to start.
+
+        The job keeps its phase. Its minimum is no longer reserved, so other jobs can be admitted in its place. The
+        exception is a job for which a plugin's `keeps_minimum` returns True.
+        """
         if job.phase != "Inqueue" or self.compat.stuck_holds_room:
             return
         is_passed_over = job.key in self.cluster_state.passed_over

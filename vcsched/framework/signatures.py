@@ -24,8 +24,8 @@ def task_signature(ssn: Session, task: Task) -> Hashable:
 def job_signature(ssn: Session, job: Job) -> Hashable:
     """Return a key that is equal for jobs that have the same `standing`, the same minimum and equal tasks.
 
-    A job with volumes or devices gets a unique key, because its tasks' shapes can change with the claims while the job
-    does not.
+    A job with volumes or devices gets a unique key. A change of the claims can change the shapes of such a job's tasks,
+    without any change of the job itself.
     """
     rights = standing(job)
     tasks = [] if rights is job else waiting_tasks(ssn, job)

@@ -71,10 +71,12 @@ class Statement:
     # ------------------------------------------------------------------ doing
 
     def allocate(self, task: Task, node: Node) -> str:
-        """Place a pending task on idle resources. Return "", or the reason why a ledger refused, with nothing changed.
+        """Place a pending task on idle resources.
 
-        If the task fits a queue limit only without victims whose deletion the API server has not accepted yet, the task
-        is pipelined instead.
+        Return "" on success. If a ledger refuses, change nothing and return the ledger's reason.
+
+        The task is pipelined instead if it fits a queue limit only thanks to evictions that the API server has not
+        accepted yet.
         """
         ssn = self._ssn
         if ssn.part(Evictor).unanswered and ssn.unaccepted_victims.delay(task, node):
@@ -199,7 +201,8 @@ class Statement:
     def commit(self) -> None:
         """Send the binds and evictions. Pipelined tasks hold their resources only until the session ends.
 
-        While evictions are paused, a statement with one is undone instead, since its placements may depend on it.
+        While evictions are paused, a statement that contains an eviction is undone instead, because its placements may
+        depend on the eviction.
         """
         ssn = self._ssn
         if ssn.part(Evictor).pause and self.has_evictions:
@@ -263,8 +266,10 @@ def _leave_ledgers(ssn: Session, op: Op) -> None:
 
 
 def dismiss_expected(ssn: Session) -> None:
-    """Remove the placeholders for replacement pods, and undo what was held for their gangs. Jobs that were refused
-    because of them are retried in the next session."""
+    """Remove the placeholders for replacement pods, and release the resources that were held for their gangs.
+
+    Jobs that were refused because of these placeholders are retried in the next session.
+    """
     expected = ssn.part(Successors).expected
     if not expected:
         return

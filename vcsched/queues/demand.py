@@ -170,10 +170,12 @@ def total_by_name(requests: Iterable[Request]) -> dict[str, float]:
 
 
 def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeColumns | None = None) -> int | None:
-    """Return the column of a job's main resource, or None if its queue has no share of anything that it wants.
+    """Return the column of a job's main resource among the amounts `wanted`.
 
-    Among the resources with a share, devices come first, since a GPU job's CPUs come with the node. Next comes the one
-    of which the job wants the largest part of the share. With `types`, the result is also None if the job needs a GPU
+    Only resources of which the queue has a `share` count. Devices come first, since a GPU job's CPUs come with the
+    node. Next, the resource with the highest ratio of wanted amount to share wins.
+
+    Return None if the queue has no share of any wanted resource. With `types`, also return None if the job needs a GPU
     type of which the queue has no share.
     """
     if types is not None and types.typed:

@@ -52,11 +52,14 @@ class QueueState(Protocol):
 
 
 class Capability:
-    """One limit of the queue named `queue`. `most` has its amounts by resource column, and `members` the table rows of
-    the queues in which it applies, by name.
+    """One limit of the queue named `queue`.
 
-    A narrow limit (`is_narrow`) covers only some jobs of those queues, as a per-user cap does. Shares ignore it. A job
-    that exceeds it is not admitted, reserves nothing and does not count as demand.
+    - `most`: the limit's amounts, by resource column.
+    - `members`: the table rows of the queues in which the limit applies, by queue name.
+    - `is_narrow`: whether the limit covers only some jobs of these queues, as a per-user cap does.
+
+    Shares ignore narrow limits. A job that exceeds a narrow limit is not admitted, reserves nothing and does not count
+    as demand.
     """
 
     def __init__(self, table: QueueTable, queue: str, most: list[float]) -> None:
@@ -88,7 +91,8 @@ class Capability:
     def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
         """Return, by column, how much of this limit must be unused for the plugin `pod-limit` to allow a pod.
 
-        All pods that its gang needs beyond `held_pods` count, because pods without requests are placed last.
+        The pod's gang already holds `held_pods` pods. All further pods that the gang needs count, because pods without
+        requests are placed last.
         """
         lacking = 0.0 if task.job is None else task.job.min_available - task.job.counts[SUCCEEDED] - held_pods
         return {PODS: max(dict(task.request.items).get(PODS, 1.0), lacking)} if self.most[PODS] < inf else {}

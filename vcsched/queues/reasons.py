@@ -93,7 +93,7 @@ def held_for_admitted() -> Why:
 
 
 def dearest(found: Iterable[Excess]) -> Excess:
-    """Return the excess to report: that of a device before those of memory and CPU."""
+    """Return the excess to report. An excess of a device is preferred to an excess of memory or CPU."""
     return max(found, key=lambda excess: dearness(excess.name))
 
 

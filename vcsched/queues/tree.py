@@ -25,11 +25,13 @@ class Children(NamedTuple):
 
 
 class Tree:
-    """The queue hierarchy, in terms of rows of the queue table. Faulty queues appear only in `faults`.
+    """The queue hierarchy, in terms of rows of the queue table.
 
-    `paths` has the rows from the root to the queue, by name; without a hierarchy this is the queue alone. `ways` has
-    the paths in reverse order, for queues without children, since only these may have jobs. `below` has the children of
-    the other queues, by row.
+    - `paths`: for each queue name, the rows from the root down to the queue. Without a hierarchy, this is only the
+      queue's own row.
+    - `ways`: the same paths in reverse order. Only queues without children are listed, since only these may have jobs.
+    - `below`: the children of each parent queue, by row.
+    - `faults`: an error message for each queue that is not connected to the root. Such a queue appears nowhere else.
     """
 
     def __init__(self, queues: Mapping[str, Queue]) -> None:
@@ -63,7 +65,10 @@ class Tree:
         return self.paths[queue.name][1:-1][-level:] if level else ()
 
     def sums(self, own: FloatArray) -> TreeSums:
-        """Return each queue's `own` amounts summed with those of its descendants. A faulty queue stands alone."""
+        """Return each queue's `own` amounts plus the amounts of its descendants.
+
+        A queue that is not connected to the root keeps only its own amounts.
+        """
         return TreeSums({row: self.paths.get(each.name, (row,)) for row, each in self.at.items()}, own)
 
     def queues_at(self, rows: int) -> list[Queue]:
@@ -119,7 +124,11 @@ def grow(queues: Mapping[str, Queue]) -> Tree:
 
 
 def _place(tree: Tree, queues: Mapping[str, Queue], queue: Queue) -> None:
-    """Record the paths of a queue and its ancestors, or the fault that they share."""
+    """Add a queue and its ancestors to `tree.paths`.
+
+    If the chain of parents does not reach the root, record one error message for all these queues in `tree.faults`
+    instead.
+    """
     line = lineage(queue, queues)
     if line[-1].name != ROOT:
         fault = next((tree.faults[each.name] for each in line if each.name in tree.faults), "") or _fault(line, queues)
@@ -132,7 +141,7 @@ def _place(tree: Tree, queues: Mapping[str, Queue], queue: Queue) -> None:
 
 
 def _fault(line: list[Queue], queues: Mapping[str, Queue]) -> str:
-    """Return why a lineage does not reach the root."""
+    """Return why the chain of parents in `line` does not reach the root: a parent is missing, or there is a cycle."""
     names, parent = [each.name for each in line], line[-1].obj.spec.parent or ROOT
     if parent not in queues:
         return f"parent {parent} of queue {names[-1]} does not exist; create it or change spec.parent"

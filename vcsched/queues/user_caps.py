@@ -67,9 +67,13 @@ class _Rule(NamedTuple):
 
 
 class UserCap(Capability):
-    """The cap of one queue on one user. `holders` has what each of the user's jobs holds, if anything, and `expected`
-    the sum of what admitted jobs lack of their minimum. `jobs` counts all jobs that it covers, and `waiting` has those
-    that wait and have no pod on a node."""
+    """The cap of one queue on one user.
+
+    - `holders`: what each of the user's jobs holds. Jobs that hold nothing are left out.
+    - `expected`: the sum of what admitted jobs still lack of their minimums.
+    - `jobs`: the number of jobs that the cap covers.
+    - `waiting`: the covered jobs that wait and have no pod on a node.
+    """
 
     def __init__(self, caps: UserCaps, state: JobState, rule: _Rule, user: User) -> None:
         super().__init__(state.queue_table, rule.queue, rule.most)

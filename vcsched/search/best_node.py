@@ -53,11 +53,15 @@ class Evaluator(Protocol):
 
 
 class TopRows:
-    """The value of each row for one shape: its total score if the task fits its idle resources, otherwise NEVER.
+    """The value of each node row for one shape.
 
-    Two caches serve `move`. Their key is the row's kind and the cells that filters, or scores, read; their value is the
-    refusal, or the total. A key contains all inputs, so entries never go stale. A cache is emptied when it has `_LIMIT`
-    entries.
+    The value is the row's total score if the task fits the node's idle resources, and otherwise NEVER. `move` uses two
+    caches:
+
+    - Refusals, keyed by the row's `Evaluator.kind` and the table cells that the filters read.
+    - Total scores, keyed by the row's `Evaluator.kind` and the table cells that the scores read.
+
+    A key contains all inputs, so entries never go stale. A cache is emptied when it has `_LIMIT` entries.
     """
 
     __slots__ = (

@@ -34,8 +34,9 @@ class DomainSlots:
         self.by_domain: FloatArray = np.zeros(0)
 
     def refresh(self) -> None:
-        """Bring the slot counts up to date. After a node has changed, they ignore filters until a search reruns
-        those.
+        """Bring the slot counts up to date.
+
+        After a node has changed, the counts ignore filters until a search runs the filters again.
         """
         state, part = self._state, self._part
         seen = state.room_log.position, part.changed, state.domains.version

@@ -22,9 +22,12 @@ if TYPE_CHECKING:
 
 @mypyc_attr(weakrefs=True)
 class NodePart:
-    """Cache of the columns that read the node object, with their combined result. Key: the node row. A row is
-    invalidated by an entry in `node_log`, a column by a change of its version, and everything by a change of the node
-    table's size or epoch."""
+    """Cache of the results of the filters and scores that read only the node object, by node row.
+
+    - One row is invalidated by an entry in `node_log`.
+    - The results of one rule are invalidated when the rule's version changes.
+    - Everything is invalidated when the node table's size or epoch changes.
+    """
 
     def __init__(self, cluster_state: ClusterState, filters: list[Filter], scores: list[tuple[Score, bool]]) -> None:
         self._cluster_state = cluster_state

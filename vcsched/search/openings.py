@@ -97,7 +97,10 @@ class Openings:
         return RetryHint(measure, 1.0, name, name if None in alike else (*alike, self))
 
     def is_same_for(self, asks: Iterable[Ask], hint: RetryHint) -> bool:
-        """Return whether `hint` is the bound of all these pods. It can differ within a job, e.g. by run time."""
+        """Return whether `hint_for` gives the same retry hint, `hint`, for all these pods.
+
+        The hint can differ between the pods of one job, for example by their run time.
+        """
         return all((each := self.hint_for(ask)) is not None and each.name == hint.name for ask in asks)
 
     @property
@@ -225,11 +228,14 @@ class _Failure(NamedTuple):
 
 @mypyc_attr(weakrefs=True)
 class UnfitShapes:
-    """Cache of the searches that found no node in one node set, so that equal pods do not repeat them.
+    """Cache of the searches that found no node in one node set, so that equal pods do not repeat these searches.
 
-    Key: the shape, plus `alike` of the job's hint where job filters apply. Value: the reasons of the nodes. An entry
-    is valid until the session ends or the shape's `Openings` has a free slot for the job. `openings` holds these
-    bounds weakly: one lives while a blocked job refers to it, and all are dropped when the registered filters change.
+    The key is the shape. If job filters apply, the key also has the `alike` value of the job's retry hint. The value is
+    the reasons of the nodes. An entry is valid until the session ends, or until the shape's `Openings` has a free slot
+    for the job.
+
+    `openings` holds weak references to the `Openings`, so each lives only while a blocked job refers to it. All are
+    dropped when the registered filters change.
     """
 
     def __init__(self, nodes: NodeSet) -> None:
@@ -298,7 +304,10 @@ class UnfitShapes:
 
 
 def _is_for_one_job(record: FitRecord, ask: Ask, state: ShapeState, openings: Openings) -> bool:
-    """Return whether a record has a reason of a job filter without a hint, which other jobs may not get."""
+    """Return whether the failure in `record` may be specific to one job.
+
+    That is so if one of its reasons comes from a filter that reads the job and gives no retry hint.
+    """
     for column in state.live.of_job:
         hint = column.filter.hint
         if any(text in record.counts for text in column.texts) and (hint is None or hint(ask, openings) is None):

@@ -43,9 +43,14 @@ FEW_ROWS = 24  # a search among at most this many rows updates only those
 class NodeSearch:
     """Finds nodes for tasks, and caches a `ShapeState` for each shape across sessions.
 
-    A state is dropped when the registered filters or scores change, when a plugin fails while it is updated, when it
-    has been unused for `SWEEP_EVERY` sessions, or, least recently used first, when the states exceed `kept_bytes`.
-    `filtered_s` and `scored_s` collect the duration of each pass over the nodes for the metrics.
+    A cached state is dropped in these cases:
+
+    - The registered filters or scores change.
+    - A plugin fails while the state is updated.
+    - The state has been unused for `SWEEP_EVERY` sessions.
+    - All states together exceed `kept_bytes`. The least recently used state is dropped first.
+
+    `filtered_s` and `scored_s` collect the duration of each pass over the nodes, for the metrics.
     """
 
     def __init__(
@@ -245,10 +250,10 @@ class NodeSearch:
         return self._totals(ask, self.state(ask) if changed is None else self.state_at(ask, changed, scored=True), rows)
 
     def _among_equals(self, ask: Ask) -> Callable[[int], int]:
-        """Return the tie-breaker, which maps a number of equal nodes to the index of one.
+        """Return the function that breaks ties: given a number of equal nodes, it returns the index of the winner.
 
-        Normally the first node wins, which keeps the others empty. A gang of different pods that failed that way is
-        retried with random choices.
+        Normally the first node wins, which keeps the other nodes empty. If that rule has failed for a gang with
+        differing pods, the gang is retried with random choices.
         """
         blocked = ask.job.blocked if ask.job is not None else None
         return self._chance if self._by_chance or (blocked is not None and blocked.may_be_bad_luck) else _first

@@ -41,11 +41,13 @@ FEW = 16  # if fewer than one row in this many is feasible, the other rows are s
 
 
 class ShapeState:
-    """Cache of all filter and score columns of one shape.
+    """Cache of the results of all filters and scores for one shape, by node row.
 
-    Key: the node row. A row is invalidated by an entry in the cluster state's `room_log` or `node_log`, a column by a
-    change of its rule's version, and everything by a change of the node table's size or epoch. Updates are lazy: call
-    `refresh` before reading columns.
+    Updates are lazy, so call `refresh` before reading the results.
+
+    - One row is invalidated by an entry in the cluster state's `room_log` or `node_log`.
+    - The results of one rule are invalidated when the rule's version changes.
+    - Everything is invalidated when the node table's size or epoch changes.
     """
 
     node: NodePart

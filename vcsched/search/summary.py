@@ -29,8 +29,12 @@ LOOKED_UP = 64
 
 
 class Summary:
-    """Feasibility of each row for one shape. `idle_ok` and `future_ok`: the request fits the resources that are idle,
-    or will be. `refused`: a cached filter refuses the node, or the row has no node."""
+    """Whether each node row can take a pod of one shape.
+
+    - `idle_ok`: the request fits the resources that are idle now.
+    - `future_ok`: the request fits the resources that will be idle.
+    - `refused`: a cached filter refuses the node, or the row has no node.
+    """
 
     idle_ok: BoolArray
     future_ok: BoolArray

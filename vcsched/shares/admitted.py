@@ -28,8 +28,12 @@ class _Expected(NamedTuple):
 
 
 class AdmittedJobs:
-    """The admitted jobs that reserve their minimum. `holding` has, by key, those in phase Inqueue that have not started
-    and are not passed over, as of the last session. `pods_within_s` is how long missing pods are awaited."""
+    """Tracks the admitted jobs whose minimum resources are reserved.
+
+    - `holding`: these jobs by key, as of the last session. They are in phase Inqueue, have not started, and are not
+      passed over.
+    - `pods_within_s`: how long the scheduler waits for a job's missing pods.
+    """
 
     def __init__(self) -> None:
         self.pods_within_s = PODS_WITHIN_S
@@ -67,8 +71,14 @@ class AdmittedJobs:
         ssn.part(Withheld).report(partial(self._holds, ssn.now - ssn.steady))
 
     def needing_quota(self, ssn: Session) -> list[Job]:
-        """Return the jobs that reserve their minimum, and the admitted deferred Jobs whose pods are not overdue. These
-        reserve nothing in their queue until the controllers resume them."""
+        """Return the admitted jobs that will still need quota for pods.
+
+        There are two kinds:
+
+        - Jobs whose minimum is reserved.
+        - Admitted deferred Jobs whose pods are not overdue. Such a Job reserves nothing in its queue until the
+          controllers resume it.
+        """
         jobs = [ssn.jobs[key] for key in {**self.holding, **ssn.touched, **self._expected} if key in ssn.jobs]
         return ssn.cluster.object_faults.select(
             jobs, lambda job: holds_minimum(ssn, job) or _is_about_to_resume(ssn, job)

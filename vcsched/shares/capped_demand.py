@@ -1,6 +1,7 @@
-"""The demand of pending jobs that only a narrow limit, such as their user's cap, keeps from starting.
+"""Finds the pending requests that cannot start only because of a narrow limit, such as a user's cap.
 
-It must not count for shares or admission, or the backlog of one user would take both from jobs that could start.
+These requests must not count for shares or admission. Otherwise one user's backlog would take shares and admissions
+from jobs that could start.
 """
 
 from typing import TYPE_CHECKING, NamedTuple
@@ -38,11 +39,12 @@ class _Sums:
 
 
 class CappedDemand:
-    """Computes the pending requests that cannot start because of a narrow limit, such as a per-user cap. `by_queue` has
-    them by queue row, as of the last `refresh`.
+    """Computes the pending requests that cannot start because of a narrow limit, such as a per-user cap.
 
-    Sums of pending jobs are cached by `_Kind`, so that a session's cost does not grow with the number of jobs. They are
-    updated from `job_log`, and dropped when a limit changes.
+    `by_queue` has these requests by queue row, as of the last `refresh`.
+
+    The requests of similar pending jobs (a `_Kind`) are summed and cached, so that a session's cost does not grow with
+    the number of jobs. The cache is updated from `job_log`, and emptied when a limit changes.
     """
 
     def __init__(self, state: ClusterState) -> None:
@@ -55,7 +57,10 @@ class CappedDemand:
         self.by_queue: dict[int, FloatArray] = {}
 
     def refresh(self) -> None:
-        """Take in the changed jobs, and divide what each limit has left among the kinds of jobs that wait for it."""
+        """Recount the jobs that have changed, and recompute `by_queue`.
+
+        The unused amount of each limit is divided among the groups of similar jobs that wait for that limit.
+        """
         limits = self._state.limits
         if self._limits is not limits.by_queue():
             self._limits, self._cursor, self._of_job, self._of_kind = limits.by_queue(), Cursor(), {}, {}
@@ -97,7 +102,10 @@ class CappedDemand:
 
 
 def _part_within(kind: _Kind, sums: _Sums, given: dict[tuple[Capability, int], float]) -> float:
-    """Return the fraction of some equal jobs' pending requests that their limits allow, and add it to `given`."""
+    """Return the fraction of some equal jobs' pending requests that fits the jobs' limits.
+
+    `given` has the amounts already handed out, by limit and column. The amounts that fit are added to `given`.
+    """
     part, asked = 1.0, {column: max(float(sums.pending[column]), amount * sums.jobs) for column, amount in kind.needs}
     for limit in kind.limits:
         for column, amount in kind.needs:

@@ -34,11 +34,14 @@ class ContestedTypes:
         return [column for column in found if "/" in names[column] and victim.get(names[column])]
 
     def remaining(self, reclaimer: Task, victim: Request, headroom: Callable[[int], float]) -> list[int]:
-        """Return the columns of the victim's GPU types that a reclaimer may treat as if it had requested them by name.
+        """Return the columns of the victim's GPU types that the reclaimer may treat as if it had requested them by
+        name.
 
-        This concerns a reclaimer that accepts several types. If its queue has too little `headroom` in another accepted
-        type for its gang, all the victim's types qualify. Otherwise only those qualify of which the queue's guarantee
-        covers the gang.
+        This concerns a reclaimer that accepts several GPU types. `headroom(column)` is how much more of a type the
+        reclaimer's queue may take.
+
+        - If another accepted type has too little headroom for the reclaimer's gang, all the victim's types qualify.
+        - Otherwise a type qualifies only if the queue's guarantee of that type covers the gang.
         """
         types, names = reclaimer.request.types, self._names
         if types is None:
@@ -58,23 +61,33 @@ class ContestedTypes:
     def gives_way(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
         """Return whether a victim may be reclaimed because its queue exceeds its share of the GPUs in `column`.
 
-        `is_over(column)` tells whether the queue exceeds a share. If the victim accepts fewer GPU types, its queue must
-        exceed its share of these too, or it would reclaim in return.
+        `is_over(column)` says whether the victim's queue exceeds a share. The victim may accept fewer GPU types than
+        `column` covers. Its queue must then also exceed its share of these fewer types. Otherwise the victim would
+        reclaim the GPUs back.
         """
         columns, base = self.columns, self.columns.base_of(column)
         own = [each for each in self.main(victim) if columns.base_of(each) == base]
         return is_over(column) and all(columns.members(column) <= columns.members(c) or is_over(c) for c in own)
 
     def has_own_type(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
-        """Return whether the victim's queue exceeds its share (`is_over`) of some GPU type that `column` counts, but
-        not of the type that the victim holds."""
+        """Return whether the victim holds a GPU type that its queue does not borrow, while the queue borrows another
+        type.
+
+        Only the types that `column` covers count. `is_over(column)` says whether the victim's queue exceeds its share
+        of a type.
+        """
         types = self.columns.members(column)
         held = [each for each in types if victim.get(self._names[each])]
         return bool(held) and not any(map(is_over, held)) and any(map(is_over, types))
 
     def wins(self, reclaimer: Task, victim: Request, column: int, owed: float, is_over: Callable[[int], bool]) -> bool:
-        """Return whether a reclaimer may evict a victim for the GPU type in `column`: `gives_way` allows it, and the
-        reclaimer's gang needs at most `owed`, the amount that its queue may still reclaim."""
+        """Return whether a reclaimer may evict a victim for the GPU type in `column`.
+
+        Two conditions must hold:
+
+        - `gives_way` allows the eviction.
+        - The reclaimer's gang needs at most `owed`, the amount that the reclaimer's queue may still reclaim.
+        """
         if not self.gives_way(victim, column, is_over):
             return False
         return still_needed(reclaimer).get(self.columns.base_of(column), 0.0) <= owed

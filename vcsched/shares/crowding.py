@@ -1,8 +1,10 @@
-"""Finds the queues that hold more than their part of the CPUs or memory in a node pool that a reclaimer needs.
+"""Finds the queues that hold too much of the CPUs or memory in a node pool that a reclaimer needs.
 
-Cluster-wide shares miss this while other nodes have free CPUs. A pool is the nodes of a GPU type, or the nodes that a
-job without devices selects. The queues that use a pool divide it by weight. A reclaimer must stay within its part of
-both CPUs and memory, so that this rule cannot evict it in turn.
+Cluster-wide shares miss this case while other nodes have free CPUs. A *pool* is the nodes of one GPU type, or the nodes
+that a job without devices selects. The queues that use a pool divide it by weight, which gives each queue its *part*.
+
+A reclaimer's queue must stay within its part of both CPUs and memory. Otherwise the same rule could later evict the
+reclaimer.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -118,8 +120,11 @@ class Crowding:
         return self._concerned[job]
 
     def gives_way(self, reclaimer: Task, victim: Task, earlier: Sequence[Task]) -> bool:
-        """Return whether `victim` may be evicted because its queue holds more than its part of the CPUs or memory that
-        the reclaimer lacks on that node, even after losing the `earlier` victims."""
+        """Return whether `victim` may be evicted because its queue holds too much of a node pool's CPUs or memory.
+
+        Only a resource that the reclaimer lacks on the victim's node counts. The victim's queue must exceed its part of
+        the pool even after losing the `earlier` victims.
+        """
         queue, node = _queue_of(victim), victim.node
         if queue is None or node is None:
             return False
@@ -133,7 +138,11 @@ class Crowding:
         return False
 
     def in_place_of(self, reclaimer: Task, home: Queue, victim: Task) -> tuple[Request, list[float]]:
-        """Return the reclaimer's request on the victim's node, and its queue's usage once its gang has started."""
+        """Return the reclaimer's request on the victim's node, and what `home` will hold once the reclaimer's gang
+        starts.
+
+        `home` is the reclaimer's queue.
+        """
         types, needed, request = self._ssn.cluster_state.gpu_types, still_needed(reclaimer), reclaimer.request
         if request.types is not None:
             request = types.on_node(reclaimer, request, victim.node)
@@ -143,8 +152,14 @@ class Crowding:
         return request, held
 
     def _has_own_claim(self, reclaimer: Task, victim: Task, earlier: Sequence[Task], pool: _Pool, column: int) -> bool:
-        """Return whether the victim could reclaim from the reclaimer in return. It could if its job has devices, or if
-        it is confined to another pool that lacks some nodes of `pool` and in which its queue is within its part."""
+        """Return whether the victim could later reclaim its resources back from the reclaimer.
+
+        That is so if the victim's job has devices. It is also so if all of these hold:
+
+        - The victim is confined to another pool.
+        - That other pool lacks some nodes of `pool`.
+        - The victim's queue is within its part of that other pool.
+        """
         home, queue = _queue_of(reclaimer), _queue_of(victim)
         if home is None or queue is None or victim.job is None or has_devices(self._ssn, victim.job):
             return True

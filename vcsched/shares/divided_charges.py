@@ -1,5 +1,8 @@
-"""Reserves part of a queue's limit for charges, such as a shared claim, that it splits with pods of other queues. If
-those pods end first, the queue is charged in full and must still be within its limit."""
+"""Keeps enough of a queue's limit unused for resources whose cost the queue splits with other queues.
+
+An example is a claim that pods of several queues share. If the other queues' pods end first, this queue is charged for
+the whole claim, and must still be within its limit.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -32,8 +35,11 @@ def excess_by_divided_charges(
 
 
 def _paid_by_others(ssn: Session, task: Task, name: str, is_inside: Callable[[str], bool]) -> float:
-    """Return how much of a resource pods outside the limit pay for charges that they share with pods inside it. Charges
-    that `task` would join are left out, because its own request includes them."""
+    """Return how much of the resource `name` other queues pay for charges that they share with queues under a limit.
+
+    `is_inside(queue_name)` says whether a queue is under the limit. A charge that `task` would join is left out,
+    because the task's own request includes that charge.
+    """
     jobs, rest = ssn.cluster_state.jobs, 0.0
     for charge in ssn.cluster_state.held.divided.values():
         if name in charge.amounts and task.uid not in charge.users:

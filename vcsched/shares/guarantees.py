@@ -98,8 +98,11 @@ class Guarantees:
                 self._lent[column] = [max(0.0, -margin) for margin in self._margins(job.queue, column, _rank(job))]
 
     def is_exchange(self, queue: Queue, task: Task, limit: Cells) -> bool:
-        """Return whether a preempting or nominated task only takes what its victims held. It may then start even if its
-        queue is above the `limit` that other queues' guarantees leave it. The caller checks capabilities."""
+        """Return whether a preempting or nominated task takes only what its victims held.
+
+        Such a task may start even if its queue is above `limit`, the amount that the guarantees of other queues leave.
+        The caller checks capabilities.
+        """
         if not self.columns or not (task.job is self._preemptor or nominated_node_name(task)):
             return False
         for column, amount in task.request.items:
@@ -113,9 +116,12 @@ class Guarantees:
     def short(self, queue: Queue, task: Task) -> list[tuple[int, float]]:
         """Return the (column, amount) pairs of a task's request that would take other queues' unused guarantees.
 
-        The list is empty for a partially bound gang, which may be completed, and for a nominated task, which takes what
-        was freed for it. It is empty in a trial, which may assume that only some pods end. It is also empty for a task
-        that can never start, so that the task's reason comes from the nodes and autoscalers see it.
+        The list is always empty in these cases:
+
+        - The task's gang is partially bound, and so may be completed.
+        - The task is nominated, and so takes what was freed for it.
+        - The check runs in a trial, which may assume that only some pods end.
+        - The task can never start. Its reason for waiting then comes from the nodes, and autoscalers see the task.
         """
         job, ssn = task.job, self._ssn
         if not self.columns or job is None or ssn.open_trials or ssn.usable.is_unmet(queue, task):
@@ -194,5 +200,8 @@ class Guarantees:
 
 
 def _rank(job: Job) -> float:
-    """Return the lowest priority of the reservations that count against a job. None count against a reserved job."""
+    """Return the lowest priority of the reservations that count against a job.
+
+    The result is infinity for a job that has a reservation itself, so that no reservation counts.
+    """
     return inf if job.reserved is not None else float(job.priority)

@@ -70,8 +70,12 @@ class ClosedNodes(NamedTuple):
 
 
 class FormReach(NamedTuple):
-    """Where pods of one form could run. `slots` pods fit on the `allowed` nodes if these are empty. `pools` are the
-    tainted pools that fit a pod. `is_confined` is set if affinity or node groups exclude an untainted node."""
+    """Where pods of one form could run.
+
+    - `slots`: how many such pods fit on the `allowed` nodes if these nodes are empty.
+    - `pools`: the pools of tainted nodes that such a pod fits.
+    - `is_confined`: whether affinity or node groups exclude an untainted node.
+    """
 
     slots: int
     pools: tuple[int, ...]
@@ -81,13 +85,17 @@ class FormReach(NamedTuple):
 
 
 class NodePools:
-    """A snapshot of the nodes, grouped into pools of equal taints. A cordon, a maintenance and being set aside each
-    count as a taint. In the methods, `runs_into` is the start of the latest maintenance that a pod would run into (see
-    `Exposure`).
+    """A snapshot of the nodes, grouped into pools of equal taints.
 
-    `tainted` has the rows of tainted nodes and `pool_of` their pools. `out_of_service[pool]` is set for nodes that are
-    cordoned, unhealthy or part of the control plane, as opposed to nodes dedicated to some workload. `in_service` marks
-    the rows of all other nodes.
+    A cordon, a maintenance and being set aside each count as a taint.
+
+    - `tainted`: the rows of the tainted nodes.
+    - `pool_of`: the pool of each tainted node.
+    - `out_of_service[pool]`: whether the pool's nodes are cordoned, unhealthy or part of the control plane. It is False
+      for nodes that are only dedicated to some workload.
+    - `in_service`: a mask of the rows that are not out of service.
+
+    In the methods, `runs_into` is the start of the latest maintenance that a pod would run into (see `Exposure`).
     """
 
     def __init__(self, cluster_state: ClusterState, filters: Filters) -> None:

@@ -20,12 +20,13 @@ if TYPE_CHECKING:
 class Surplus:
     """Decides in one session which queues may reclaim and which pods they may evict.
 
-    `terms` has, for each resource, the charged and deserved amounts by queue row, and the tolerance. `lasting` is the
-    amount up to which a queue may reclaim. `most` has the limits on what it may hold, now and once restarting pods are
-    back. With `asked_for`, a pod is a victim only if it requests a resource of which its queue holds too much.
-
-    With `rivals`, only devices decide for a job that requests devices. `contested` are the columns in which requests
-    exceed capacity. `crowding` also allows victims whose CPUs or memory keep the reclaimer out of a node pool.
+    - `terms`: for each resource, the charged and deserved amounts by queue row, and the tolerance.
+    - `lasting`: the amounts up to which a queue may reclaim.
+    - `most`: two limits on what a queue may hold: now, and once restarting pods are back.
+    - `asked_for`: if set, a pod is a victim only if its queue holds too much of a resource that the pod requests.
+    - `rivals`: if given, only devices decide for a job that requests devices.
+    - `contested`: the columns in which requests exceed capacity.
+    - `crowding`: also allows victims whose CPUs or memory keep the reclaimer out of a node pool.
     """
 
     def __init__(
@@ -109,8 +110,11 @@ class Surplus:
         return TakesBack(self.claims, self.owes, self.lacks)
 
     def claims(self, home: Queue, victim: Request) -> bool:
-        """Return whether the queue `home` could reclaim in return after losing `victim`. It could if it is open and
-        holds at most its `lasting` share of the resources that decide reclaim for that pod."""
+        """Return whether the queue `home` could reclaim the resources back after losing `victim`.
+
+        The queue must be open. The queue must also hold at most its `lasting` share of each resource that decides
+        reclaim for the victim.
+        """
         if not self.is_open(home):
             return False
         deciding = total_of([victim.as_pending()]) if self._rivals is None else self._rivals.main(victim)
@@ -134,8 +138,9 @@ class Surplus:
     def _gives_way(self, reclaimer: Task, victim: Request, held: list[float], row: int) -> bool:
         """Return whether the reclaimer may evict `victim` from the queue in `row`, whose usage is `held`.
 
-        If both pods request the same devices, the queue's share of those decides. Another resource counts only if those
-        devices are not scarce and the reclaimer's queue is below its share of that resource.
+        If both pods request the same devices, the share that the victim's queue has of these devices decides. Another
+        resource counts only if the devices are not scarce, and the reclaimer's queue is below its share of that other
+        resource.
         """
         rivals = self._rivals
         common = [] if rivals is None else rivals.common(reclaimer.request, victim)

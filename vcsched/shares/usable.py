@@ -51,13 +51,16 @@ class Demand(NamedTuple):
 
 
 class Usable:
-    """Computes the capacity that pods can use and the demand that can be met, as inputs to fair shares. It lasts for
-    the sessions of one configuration. The plugins that need these values call `refresh` when they open.
+    """Computes the capacity that pods can use and the demand that can be met, as inputs to fair shares.
 
-    `unusable` has, by resource, what is idle on tainted nodes and of no use to pending pods. `out_of_service` is the
-    part of that on cordoned, unhealthy and control-plane nodes. `in_service` is the size of the cluster without those
-    nodes. `guarantee_scale` is the fraction of their guarantees that queues can have; it is below 1 for a resource of
-    which the nodes in service have less than is guaranteed.
+    The object lasts for the sessions of one configuration. A plugin that needs these values calls `refresh` when it
+    opens.
+
+    - `unusable`: by resource, the amount that is idle on tainted nodes and of no use to pending pods.
+    - `out_of_service`: the part of `unusable` that is on cordoned, unhealthy and control-plane nodes.
+    - `in_service`: the size of the cluster without cordoned, unhealthy and control-plane nodes.
+    - `guarantee_scale`: by resource, the fraction of their guarantees that queues can have. It is below 1 if the nodes
+      in service have less than is guaranteed.
     """
 
     def __init__(self, cluster_state: ClusterState, configuration: Configuration) -> None:
@@ -350,7 +353,10 @@ class Usable:
 
 
 def _beyond_largest(requests: list[tuple[float, int]], count: int) -> float:
-    """Return the total of (amount, pod count) pairs without the `count` largest pods, which might start next."""
+    """Return the total request of some pods, without the `count` largest pods, which might start next.
+
+    `requests` has pairs of an amount and the number of pods that request that amount.
+    """
     rest = 0.0
     for amount, pods in sorted(requests, reverse=True):
         rest += amount * max(0, pods - count)

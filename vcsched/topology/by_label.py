@@ -107,8 +107,12 @@ class LabelLayouts:
         return podset
 
     def _tree_key(self, asked: list[Levels]) -> TreeKey:
-        """Return the levels of a tree that serves these requests: the configured ones if they have every label.
-        Otherwise a label with fewer values is the wider level, and the first required one is the widest."""
+        """Return the node labels, widest level first, of a tree that serves these topology requests.
+
+        If the configured levels include every requested label, return the configured levels. Otherwise the first
+        request's required label is the widest level. Among the other labels, a label with fewer distinct values is
+        wider.
+        """
         labels = list(dict.fromkeys([label for levels in asked for label in levels if label]))
         if all(label in self._levels for label in labels):
             return self._levels
@@ -133,8 +137,10 @@ def _role(task: Task) -> str:
 
 
 def _in_own_domain(task: Task, request: PodRequest) -> PodRequest:
-    """Apply a JobSet's or LeaderWorkerSet's exclusive-topology annotation: all pods of a replica share a domain,
-    because the operator sends them to that of the first pod."""
+    """Apply the exclusive-topology annotation of a JobSet or LeaderWorkerSet to a pod's topology request.
+
+    All pods of a replica then share a domain, because the operator sends them to the domain of the replica's first pod.
+    """
     meta = task.pod.metadata
     level = meta.annotations.get(keys.JOBSET_EXCLUSIVE) or meta.annotations.get(keys.LWS_EXCLUSIVE)
     if not level:

@@ -20,12 +20,13 @@ _PLACED: Final = frozenset({*HOLDING, PIPELINED})
 
 
 class Constraint:
-    """The requirement that some pods share a topology domain of a tier up to `limit`. Tiers are tried from `first`
-    upwards.
+    """The requirement that some pods share one topology domain.
 
-    A mere preference has the root's tier as its limit. `label` is the node label of a required level. `by_label` is set
-    if the request came from an annotation and not from `networkTopology`. A `tier_name`, if set, selects the domains,
-    and `limit` is the highest tier among them.
+    - `limit`: the highest allowed tier. For a mere preference, this is the root's tier.
+    - `first`: the first tier to try. Higher tiers follow.
+    - `label`: the node label of a required level.
+    - `by_label`: whether the request came from an annotation, and not from `networkTopology`.
+    - `tier_name`: if set, it selects the allowed domains, and `limit` is the highest tier among these domains.
     """
 
     def __init__(
@@ -86,9 +87,11 @@ class Constraint:
 class GangPart:
     """A group of a job's pods, of any status, with their topology constraint.
 
-    `title` names the group in messages; it is "" for the whole gang. `parts` divide the pods further. `sub` is set for
-    a sub-group, which has a minimum of its own. If `is_segment` is set, the pending pods start together. `beside` has
-    pods of other jobs with which the group must share its domain.
+    - `title`: the group's name in messages. It is "" for the whole gang.
+    - `parts`: the smaller groups into which the pods are divided.
+    - `sub`: the sub-job, if the group is a sub-group with a minimum of its own.
+    - `is_segment`: whether the group's pending pods must start together.
+    - `beside`: pods of other jobs that must be in the same domain as the group.
     """
 
     def __init__(self, title: str, tasks: list[Task], constraint: Constraint | None) -> None:
@@ -134,9 +137,10 @@ class GangPart:
 class GangLayout:
     """The topology constraints of one job, as a tree of `GangPart`s.
 
-    `flaw` says why the request is invalid, so that the job cannot be placed, and `ignored` why a request has no effect.
-    If `is_implied` is set, the layout follows from pod affinity to the job's own pods, which the filters enforce
-    anyway.
+    - `flaw`: why the request is invalid. A job with a flaw cannot be placed.
+    - `ignored`: why the request has no effect.
+    - `is_implied`: whether the layout follows from pod affinity to the job's own pods, which the filters enforce
+      anyway.
     """
 
     def __init__(self, gang: GangPart, *, flaw: str = "", ignored: str = "", is_implied: bool = False) -> None:

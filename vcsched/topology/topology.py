@@ -213,8 +213,11 @@ class Topology:
     # ------------------------------------------------------------------ the domains that jobs hold
 
     def locate(self, job: Job) -> None:
-        """Set `allocated_hypernode` of a job with a `networkTopology` and of its sub-jobs, from the nodes of their
-        pods (spec 07 §4.5). Under Volcano's search this is done once a session, and placements widen the result."""
+        """Set `allocated_hypernode` on a job and its sub-jobs, from the nodes that their pods are on (spec 07 §4.5).
+
+        This applies only to a job with a `networkTopology`. Under Volcano's search this is done once per session, and
+        later placements widen the result.
+        """
         if not has_network_topology(job) or job in self._located:
             return
         tree, name = self.tree, ""

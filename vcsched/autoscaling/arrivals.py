@@ -114,7 +114,10 @@ class Arrivals:
         return fitting
 
     def _respected(self, ask: Ask) -> int:
-        """Return how many of the first holds a pod must respect; 0 if it is nominated or its gang partially bound."""
+        """Return the number n such that a pod must respect the first n holds.
+
+        The result is 0 if the pod is nominated, or if its gang is partially bound.
+        """
         if ask.job is not None and (ask.job.partially_bound or nominated_node_name(ask.task)):
             return 0
         return self._before.get(ask.job, len(self._holds))

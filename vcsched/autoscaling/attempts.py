@@ -70,11 +70,15 @@ def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_gro
 
 
 def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room) -> None:
-    """Move a job's open attempt to get nodes to its next phase, if any, and set when to check it again.
+    """Move a job's open attempt to get nodes to its next phase, if any, and set when to check the attempt again.
 
-    Once no nodes are on their way, a refusal by the autoscaler ends the attempt. So does silence after the nodes
-    ordered for a gang have arrived. Any other job keeps waiting for an answer, unless none can be expected because its
-    pool is fixed or its pods seem to fit nodes that are held.
+    Once no nodes are on their way, the attempt ends in these cases:
+
+    - The autoscaler has refused the job.
+    - The nodes that were ordered for a gang have arrived, and the autoscaler stays silent.
+
+    Any other job keeps waiting for an answer, unless no answer can be expected. No answer is expected if the job's pool
+    has a fixed size, or if the job's pods seem to fit nodes that are held.
     """
     autoscaler, wait_s = ssn.part(Autoscaler), ssn.options.node_wait_s
     is_growing = state.active_at == inf

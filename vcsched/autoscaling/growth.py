@@ -97,8 +97,11 @@ class Growth:
 
 
 def _relevant(text: str, task: Task, pools: tuple[NodePool, ...], has_pool: bool) -> str:
-    """Return the refusal `text` without the parts about NodePools that the pod cannot use; Karpenter names every full
-    pool. If some pool is known to suit the pod, also drop the mismatch messages, which concern other pools."""
+    """Return the autoscaler's refusal `text` without the parts that do not concern the pod.
+
+    Karpenter names every full NodePool, so the parts about pools that the pod cannot use are dropped. If some pool is
+    known to suit the pod (`has_pool`), messages about mismatches are dropped too, because they concern other pools.
+    """
     others = {pool.name for pool in pools if not could_use(task, pool.labels)}
     causes = [cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]
     for mismatch in KARPENTER_MISMATCHES if has_pool else ():

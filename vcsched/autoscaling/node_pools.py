@@ -86,9 +86,12 @@ def has_one_size(pool: NodePool) -> bool:
 
 
 class Ceiling:
-    """An estimate of how many pods like `task` the cluster could hold when empty; the job needs `pods` of them. `slots`
-    has the count for each present node. `likely` is the total once the pools have grown to their limits with nodes of
-    the sizes seen so far."""
+    """An estimate of how many pods like `task` the cluster could hold when empty.
+
+    - `pods`: how many such pods the job needs.
+    - `slots`: how many fit each existing node.
+    - `likely`: how many fit once the pools have grown to their limits, with nodes of the sizes seen so far.
+    """
 
     def __init__(self, cluster_state: ClusterState, usable: Usable, job: Job, task: Task, pods: int) -> None:
         self._state, self.task, self.pods, table = cluster_state, task, pods, cluster_state.nodes

@@ -1,10 +1,10 @@
 """overcommit: admits only as many gangs as would fit a slightly larger cluster (spec 05 §11.1).
 
-Jobs that are admitted but not yet running count with their whole minimum, even if some of their pods already run. The
-plugin never revokes an admission.
+The extra size is the *margin*. A job that is admitted but not yet running counts with its whole minimum, even if some
+of its pods already run. The plugin never revokes an admission.
 
-An admitted job is *passed over* if no node takes it or its pods were not created in time. Such a job does not block
-idle resources. It still counts against the overcommit margin when jobs of equal or lower priority ask for admission.
+An admitted job is *passed over* if no node takes the job, or if its pods were not created in time. Such a job does not
+block idle resources. The job still counts against the margin when jobs of equal or lower priority ask for admission.
 Otherwise a full cluster would admit its whole backlog.
 
 Idle resources of cordoned, unhealthy and control-plane nodes count as part of the margin. A job that exceeds its user's

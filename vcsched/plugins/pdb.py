@@ -1,11 +1,15 @@
 """pdb: keeps evictions within the PodDisruptionBudgets of the pods (spec 05 §12).
 
-All evictions of a session share a budget, and so do those of earlier sessions that its status does not show yet. Pods
-without a budget may always be evicted. For `shuffle`, the plugin only filters the victims that other plugins have
-named.
+All evictions of a session count against a budget together. Evictions of earlier sessions count too, until the budget's
+status shows them. Pods without a budget may always be evicted. For `shuffle`, the plugin only filters the victims that
+other plugins have named.
 
-With `pdbStrict` each vote has the whole budget, pods without labels are never evicted, an empty selector matches no
-pod, and the plugin offers `shuffle` every pod that a budget allows to be evicted.
+With `pdbStrict`:
+
+- Each vote has the whole budget.
+- Pods without labels are never evicted.
+- An empty selector matches no pod.
+- The plugin offers `shuffle` every pod that a budget allows to be evicted.
 """
 
 from collections import Counter

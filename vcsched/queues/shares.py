@@ -25,6 +25,10 @@ class Shares(Protocol):
     exist: bool
     allow_borrowing: bool
 
+    @property
+    def keeps_guarantees(self) -> bool:
+        """Whether resources are kept free for the guarantee of some queue."""
+
     def current(self) -> FloatArray:
         """Return what each queue deserves under the present demand."""
 
@@ -57,6 +61,7 @@ class NoShares:
 
     def __init__(self, table: QueueSums) -> None:
         self._table, self.exist, self.allow_borrowing = table, False, False
+        self.keeps_guarantees = False
 
     def current(self) -> FloatArray:
         return np.full(self._table.charged.shape, np.inf)

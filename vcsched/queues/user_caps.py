@@ -101,8 +101,8 @@ class UserCap(Capability):
     def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
         """Return, by column, how much of this cap must be unused to allow a pod.
 
-        The amounts of a request without resource names are ignored: it comes from `ask_with`, and may include the
-        reservations of other users.
+        If the pod's request has no resource names, its amounts are ignored. Such a request comes from `ask_with`, and
+        may include the reservations of other users.
         """
         items = task.request.items if task.request.by_name else ()
         wanted = {column: amount for column, amount in items if self.most[column] < inf}

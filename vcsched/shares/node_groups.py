@@ -50,8 +50,13 @@ def capacity_of_groups(state: ClusterState, allowed: dict[int, Groups]) -> Float
 
 
 def shared_groups(state: ClusterState, allowed: dict[int, Groups]) -> tuple[FloatArray, BoolArray]:
-    """Return the sets of node groups to which several queues are confined, subsets first, as capacity[set, resource]
-    and is_confined[set, queue row]. A resource that no node lists has the size of the whole cluster."""
+    """Find each set of node groups to which several queues are confined. A subset comes before its supersets.
+
+    Return two arrays:
+
+    - `capacity[set, resource]`: the size of each set. A resource that no node lists has the size of the whole cluster.
+    - `is_confined[set, queue row]`: whether a queue is confined to the set.
+    """
     sizes, totals, members = _sizes(state), [], []
     for groups in sorted(dict.fromkeys(allowed.values()), key=len):
         rows = [row for row, own in allowed.items() if own and own <= groups]

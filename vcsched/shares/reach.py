@@ -59,9 +59,11 @@ class Pool(NamedTuple):
 
 
 class ClosedNodes(NamedTuple):
-    """The nodes that are closed to a form: the rows that are `set_aside`, and those `due` for maintenance.
+    """The nodes that pods of one form may not use because of the nodes' health.
 
-    Together they would otherwise fit `slots` of its pods.
+    - `set_aside`: the rows of the nodes that are set aside.
+    - `due`: the rows of the nodes that are due for maintenance.
+    - `slots`: how many such pods all these nodes would fit if they were open.
     """
 
     set_aside: IntArray

@@ -150,8 +150,8 @@ class Usable:
     def within_groups(self, requested: FloatArray) -> FloatArray:
         """Return `requested` (by resource and queue row), capped at what each queue could hold.
 
-        The caps are the size of the queue's node groups and its capabilities for GPU types, but never less than what it
-        holds already.
+        Two caps apply: the size of the queue's node groups, and the queue's capabilities for GPU types. A cap is never
+        lower than what the queue holds already.
         """
         state = self._cluster_state
         table, types = state.queue_table, state.gpu_types.columns
@@ -236,8 +236,15 @@ class Usable:
         return self._pools
 
     def _classify(self, job: Job, pools: NodePools) -> dict[Demand, int]:
-        """Count, by `Demand`, a job's pending pods that cannot start, are confined to some nodes, or tolerate a taint.
-        If the job's queue limits its number of pods, count all pending pods."""
+        """Count, by `Demand`, the pending pods of a job that need special treatment in the shares.
+
+        A pod is counted if one of these holds:
+
+        - The pod cannot start.
+        - The pod is confined to some nodes.
+        - The pod tolerates a taint.
+        - The job's queue limits its number of pods.
+        """
         queue = job.queue
         if queue is None or not job.pending:
             return {}

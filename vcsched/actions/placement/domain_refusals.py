@@ -119,9 +119,12 @@ def _shortfall(domain: Domain, pods: EqualPods) -> float:
 
 
 def _needs(ssn: Session, request: Request, count: int, domain: Domain) -> tuple[str, str]:
-    """Describe `count` equal pods for a message, by the resource that is scarcest in a domain.
+    """Describe what `count` equal pods need, for a message. Only the resource that is scarcest in `domain` is named.
 
-    Return the description, such as "2 nodes with 8 free cpu", and the verb for what the domain offers: "has" or "fits".
+    Return two strings:
+
+    - the description, such as "2 nodes with 8 free cpu";
+    - the verb with which the message says what the domain offers: "has" or "fits".
     """
     table, names = ssn.node_table, ssn.space.names
     scarcity = {

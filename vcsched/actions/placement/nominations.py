@@ -1,7 +1,7 @@
 """Nominated nodes: placing a pod on the node where resources were freed for it.
 
 A pod that was pipelined after an eviction carries the node's name as its nominated node. Until it is bound, terminating
-pods on that node count as gone, so that no further pod is evicted for it (spec 04 §10). `cache.lingering` limits how
+pods on that node count as gone, so that no further pod is evicted for it (spec 04 §10). `LingeringPods` limits how
 long that lasts.
 """
 
@@ -149,7 +149,7 @@ def _may_take_guaranteed(ssn: Session, job: Job, task: Task) -> bool:
 
     The idle nodes may then be kept for that guarantee. Moving the job to the idle nodes would fragment their resources.
     """
-    if not ssn.preemptor_changed or job.queue is None:
+    if not ssn.queue_shares.keeps_guarantees or job.queue is None:
         return False
     table, columns = ssn.queue_table, [column for column, amount in task.request.items if amount > 0]
     is_unused = table.guarantee[columns, : table.n] > table.charged[columns, : table.n]

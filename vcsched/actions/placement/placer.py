@@ -46,10 +46,10 @@ class GangPlacer:
         self.parts = DomainSearch(ssn, mode)
 
     def place(self, job: Job, tasks: deque[Task], nodes: NodeSet = ALL_NODES) -> Placement:
-        """Place a job's minimum or, if the job has its minimum, one more pod, segment or sub-group.
+        """Place a job's minimum. If the job already has its minimum, place one more pod, segment or sub-group.
 
-        `tasks` must be in task order. On return it holds only the tasks that are worth a further call. A gang that gets
-        several GPU types is tried again on each single type.
+        `tasks` must be in task order. On return, `tasks` holds only the tasks that are worth a further call. If a gang
+        gets several GPU types, the placer tries again with each single type.
         """
         ssn = self._ssn
         if not self._mode.allocates or not may_mix_types(ssn, job):

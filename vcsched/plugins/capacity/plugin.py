@@ -270,6 +270,10 @@ class Capacity(Plugin):
         """Return what queues deserve. It does not depend on what other queues request."""
         return self._limits.deserved
 
+    @property
+    def keeps_guarantees(self) -> bool:
+        return bool(self._guarantees.columns)
+
     def given(self) -> FloatArray:
         """Return what queues deserve before it is scaled down for outages and other schedulers."""
         return self._unscaled.deserved

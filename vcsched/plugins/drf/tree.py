@@ -179,10 +179,12 @@ class ShareTree(SumLedger):
         return sorted(found, reverse=True)
 
     def _look_at(self, key: str, job: Job) -> None:
-        """Update the entry of a changed job in `_lacking`, and mark its tree node as stale.
+        """Update the entry of a changed job in `_lacking`, and mark the job's tree node as stale.
 
-        A job lacks nothing if it has its full request of some resource, or holds a resource of which the cluster has
-        none.
+        A job gets no entry in two cases:
+
+        - The job has its full request of some resource.
+        - The job holds a resource that the cluster does not have.
         """
         self._stale.add(self._lacking.drop(key))
         if job.queue is None:

@@ -1,7 +1,7 @@
-"""Pod number: a node takes no more pods than its allocatable `pods`.
+"""Pod number: a node takes no more pods than its allocatable `pods` (spec 06 §2.3 rule 3b).
 
-Every pod on the node that has not ended counts, and what this session has placed there; what it has evicted
-does not. Spec 06 §2.3 rule 3b.
+Every pod on the node that has not ended counts. Pods that this session has placed on the node count too. Pods that this
+session has evicted do not count.
 """
 
 from typing import Any

@@ -262,6 +262,10 @@ class Proportion(Plugin):
             self._own = self._if_all_busy(self._usable.unusable - self._usable.out_of_service)
         return self._own
 
+    @property
+    def keeps_guarantees(self) -> bool:
+        return bool(self._guarantees.columns)
+
     def given(self) -> FloatArray:
         """Return each queue's own share (see `own`) as if the nodes that are out of service were available."""
         return self._if_all_busy(self._usable.unusable) if self._usable.out_of_service.any() else self.own()
@@ -336,8 +340,8 @@ class Proportion(Plugin):
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
         """Return whether adding `wanted` would take the queue beyond its share of one of the main resources.
 
-        The allowance is capped by the requests of existing pods, but a job may get its pods only after admission. So
-        the queue must exceed both its allowance and its part by weight alone.
+        The queue must exceed both its allowance and what its weight alone would give it. The allowance alone is not
+        enough: it is capped by the requests of existing pods, but a job may get its pods only after admission.
         """
         row = queue.row
         for column, amount in self._types.main(wanted).items():

@@ -154,7 +154,10 @@ class ActiveReservation:
         return [task for task in tasks if (task.uid in planned or task in in_time) and not never_ends(task)]
 
     def sees_end_of(self, task: Task, now: float) -> bool:
-        """Return whether a pod that runs, or starts now, is known to end before the gang is expected to start."""
+        """Return whether a pod is known to end before the gang is expected to start.
+
+        A pod that does not run yet is assumed to start now.
+        """
         end = self._known_ends([task], now).get(task)
         return end is not None and end <= self.plan.at
 

@@ -382,10 +382,10 @@ class _Planner:
         return False
 
     def _drain(self, timeline: _Timeline, task: Task, when: float, blockers: list[Task]) -> float:
-        """Remove pods in the trial until the task fits the node, and return the time at which it does, or infinity.
+        """Remove pods in the trial until the task fits the node. Return the time at which the task fits, or infinity.
 
-        The `blockers` and the pods that end by `when` are removed first, and then further pods in the order of their
-        ends.
+        First the `blockers` are removed, and the pods that end by `when`. Further pods follow in the order of their end
+        times.
         """
         trial, ends = self._trial, timeline.ends()
         for other in blockers:
@@ -406,8 +406,11 @@ def _affinity_domain(ssn: Session, task: Task, node: Node) -> dict[str, str]:
 
 
 def _nearest_first(ssn: Session, rows: IntArray, request: Request) -> IntArray:
-    """Sort nodes by how much of the request they lack, and then by their number of pods, because one large pod tends to
-    end sooner than the last of eight small ones."""
+    """Sort nodes so that the nodes that lack the least of the request come first.
+
+    On a tie, the node with fewer pods comes first, because one large pod tends to end sooner than the last of eight
+    small pods.
+    """
     future, lacking = ssn.node_table.future, np.zeros(len(rows))
     for column, amount in request.items:
         if amount > 0:

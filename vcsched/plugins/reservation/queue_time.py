@@ -53,9 +53,10 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
 def with_queue_time(
     ssn: Session, queue: Queue, probe: Task, wanted: dict[int, float], plan: Plan, outlook: Outlook
 ) -> Plan | None:
-    """Return `plan`, delayed until the queue's limits allow `wanted` too, or None if they never do.
+    """Return `plan`, with its start delayed until the queue's limits allow `wanted` too.
 
-    The result also lists the pods under those limits that end by then. `probe` is one of the gang's pending tasks.
+    Return None if the limits never allow `wanted`. The returned plan also lists the pods that count against these
+    limits and end before the start. `probe` is one of the gang's pending tasks.
     """
     request = request_of(wanted)
     # Once as much again is left for other jobs, the reservation hardly limits them, and no further pod is read.
@@ -91,8 +92,11 @@ def with_queue_time(
 
 
 def capability_ends(ssn: Session, job: Job, wanted: dict[int, float], outlook: Outlook) -> dict[Task, float] | None:
-    """Return the pods that must end for the capabilities over a job to allow `wanted`, with their times; None if they
-    never do. Shares do not count, because they grow with the nodes that the job will get."""
+    """Return the pods that must end before a job's queue capabilities allow `wanted`, each with its end time.
+
+    Return None if the capabilities never allow `wanted`. Shares do not count, because shares grow with the nodes that
+    the job will get.
+    """
     awaited: dict[Task, float] = {}
     for capability in [each for each in ssn.limits.over(job) if not each.is_narrow]:  # no plan waits for those
         short = {column: n - capability.unused(column) for column, n in wanted.items()}

@@ -121,9 +121,10 @@ class Selection:
         self._look_among(gangs=False)
 
     def _look_among(self, *, gangs: bool) -> None:
-        """Reserve for the next overdue gang, or else single pod, of each queue.
+        """Reserve for the next overdue job of each queue. Only gangs count if `gangs` is set, and otherwise only single
+        pods.
 
-        A job that is not admitted yet is marked for admission first. If a job's plan fails, the queue's next job is
+        A job that is not admitted yet is first marked for admission. If a job's plan fails, the queue's next job is
         tried.
         """
         ssn = self._ssn

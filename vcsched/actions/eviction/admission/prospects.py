@@ -118,8 +118,8 @@ class EvictionProspects:
     def _may_fit(self, job: Job, queue: Queue, below: int | None) -> bool:
         """Return whether a job might fit the nodes if all possible victims were gone.
 
-        The victims are the jobs of `queue` with a priority lower than `below`. If `below` is None, they are the jobs of
-        the other reclaimable queues.
+        - If `below` is a priority, the victims are the jobs of `queue` with a lower priority.
+        - If `below` is None, the victims are the jobs of the other reclaimable queues.
         """
         if not job.pending:
             return True

@@ -108,7 +108,10 @@ def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, owners: list[J
 
 
 def _takes(ssn: Session, owner: Job, plan: Statement) -> bool:
-    """Return whether `owner` could start by reclaiming only the pods that `plan` places for another queue."""
+    """Return whether the pending job `owner` could start by reclaiming only the pods that `plan` places.
+
+    The answer is False if these pods are in the same queue as `owner`.
+    """
     placed, task = [op for op in plan.ops if op.kind != EVICT], next(iter(owner.pending.values()), None)
     new = placed[0].task
     if task is None or new.job is None or (home := new.job.queue) is None or home is owner.queue:

@@ -34,10 +34,11 @@ class IdleHolds:
         self._holds: dict[Job, list[Op]] | None = None
 
     def give_way(self, job: Job, statement: Statement) -> bool:
-        """Try to replace a job's planned evictions by ending the holds of other jobs.
+        """Try to end the holds of other jobs instead of making the evictions that `job` has planned.
 
         The evictions are undone, and holds are ended for about as many pods as there were victims. Return True if a
-        hold was ended and the job must plan again. That cannot loop, because fewer holds are left each time.
+        hold was ended, so that `job` must plan again. Planning again cannot loop for ever, because fewer holds are left
+        each time.
         """
         ssn = self._ssn
         if self._holds is None:

@@ -214,10 +214,15 @@ class ReferencePreempt(_Reference):
         return reprieve(ctx, trial, units or [], enough)
 
     def _cost_in_sample(self, eviction: Eviction) -> tuple[float, ...]:
-        """Return the sort key of an eviction, where the lowest is the cheapest.
+        """Return the sort key of an eviction. The lowest key is the cheapest.
 
-        The key compares the gangs that break, the priority of the first victim, the sum of priorities, the number of
-        victims, and the latest start.
+        The key compares, in order:
+
+        - the gangs that break;
+        - the priority of the first victim;
+        - the sum of the victims' priorities;
+        - the number of victims;
+        - the start time of the most important victims, where later is cheaper.
         """
         broken = [task.job.priority for unit in eviction.units if len(unit) > 1 for task in unit if task.job]
         priorities = [victim.pod.spec.priority or 0 for victim in eviction.victims]

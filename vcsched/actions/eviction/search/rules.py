@@ -46,7 +46,10 @@ class VictimRules:
         return False
 
     def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
-        """Return the tasks of a gang for which victims are chosen together. The search treats the first as typical."""
+        """Return the tasks of a gang for which victims are chosen together.
+
+        The search treats the first task as typical of all these tasks.
+        """
         return [task for task in tasks if self.may_evict_for(task)]
 
     def context(self, ask: Ask) -> PreemptionContext:

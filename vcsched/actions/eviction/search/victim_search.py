@@ -437,7 +437,7 @@ class VictimSearch:
     def _node_after(self, ask: Ask, victims: list[Unit]) -> Node | None:
         """Return a node for a task after evictions that brought its queue under a limit. If guarantees keep nodes idle,
         prefer the victims' nodes, so that the idle nodes stay completely free."""
-        if not self.ssn.preemptor_changed or not victims:
+        if not self.ssn.queue_shares.keeps_guarantees or not victims:
             return self.free_node(ask)
         freed = NodeSet(sorted({task.node.row for unit in victims for task in unit if task.node is not None}))
         return free_node(self.ssn, ask, within=freed) or self.free_node(ask)
@@ -497,8 +497,11 @@ class VictimSearch:
     def _improved(
         self, ctx: PreemptionContext, candidate: Candidate, limit: Iterable[Task] | None, found: Eviction, cost: Cost
     ) -> tuple[Eviction, Cost]:
-        """Return `found` and its cost, or a cheaper set of victims on the same node. Evicting in the usual order can
-        miss the cheapest set if the victims differ in size."""
+        """Look for a cheaper set of victims than `found` on the same node. Return the cheaper of the two, with its
+        cost.
+
+        Evicting in the usual order can miss the cheapest set if the victims differ in size.
+        """
         cheapest, trial = _least_loss(ctx, candidate), self.ssn.statement()
         if cheapest is None or cheapest[0] >= cost[:2]:
             return found, cost

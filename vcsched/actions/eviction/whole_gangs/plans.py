@@ -52,7 +52,10 @@ def concluded(ssn: Session, statement: Statement) -> GangPlan:
 
 
 def stranded(ssn: Session, victims: list[Task]) -> int:
-    """Return how many of these victims would find no other node on the free resources, placing the largest first."""
+    """Return how many of these victims would find no other node with enough free resources.
+
+    The estimate places the largest victims first.
+    """
     table = ssn.node_table
     counts: Counter[Form] = Counter([task.form for task in victims])
     one_of = {task.form: task for task in victims}

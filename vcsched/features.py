@@ -12,6 +12,7 @@ from vcsched.policies.class_quotas import ClassQuotas
 from vcsched.policies.dependencies.replacements import Replacements
 from vcsched.policies.dependencies.waits import Dependencies
 from vcsched.policies.eviction_terms import EvictionTerms
+from vcsched.policies.lingering_pods import LingeringPods
 from vcsched.policies.node_health.stranded import StrandedPods
 from vcsched.policies.node_health.tracker import NodeHealth
 from vcsched.policies.queue_access import QueueAccess
@@ -33,7 +34,7 @@ if TYPE_CHECKING:
 
 RESOURCES: Final[list[type[HeldResource]]] = [
     HeldPorts,
-    HeldVolumes,  # before HeldDevices: a bind that waits for both reports its volumes
+    HeldVolumes,  # first with a step before the bind, so the reason of a held bind names volumes first
     HeldCpus,  # before HeldCards, which chooses cards near the pinned CPUs
     HeldDevices,
     HeldCards,
@@ -47,6 +48,7 @@ POLICIES: Final[list[type[Policy]]] = [
     ClassQuotas,
     EvictionTerms,
     NodeHealth,
+    LingeringPods,  # before StrandedPods, which may force-delete a pod that lingers
     StrandedPods,
     Autoscaler,
 ]

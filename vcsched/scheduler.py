@@ -155,7 +155,6 @@ class Scheduler:
         self.cache.cluster_state.counters.count_all_preferred(configuration.compatibility.preferred_terms == "all")
         self.cache.successors.are_awaited = not configuration.compatibility.loss_starts_anew
         self.cache.successors.follows_gangs = self.cache.successors.are_awaited and "gang" in names
-        self.cache.lingering.are_awaited = configuration.compatibility.awaits_terminating_pods
         self.cache.groups.history.is_kept = not configuration.compatibility.forgets_succeeded
         self.cache.binder.held_binds.are_checked = not configuration.compatibility.held_binds_stand
         self.cache.configure(configuration)

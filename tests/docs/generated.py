@@ -91,13 +91,13 @@ def _silent_arguments() -> set[str]:
 
 
 def silent_points() -> str:
-    """The points that neither the framework nor an action asks."""
+    """The points that no built-in code asks."""
     asked: set[str] = set()
-    for text in sources("search", "framework", "shares", "reporting", "autoscaling", "actions"):
+    for text in sources("search", "framework", "shares", "reporting", "autoscaling", "actions", "plugins"):
         if "class Points:" not in text:
             asked |= set(re.findall(r"\.(\w+)\b(?!\.add\()", text))
     names = [f"`{name}`" for name, value in vars(Points()).items() if isinstance(value, Point) and name not in asked]
-    return _filled(f"No built-in action calls these points: {', '.join(sorted(names)) or 'none'}.")
+    return _filled(f"No built-in action or plugin calls these points: {', '.join(sorted(names)) or 'none'}.")
 
 
 def sources(*packages: str) -> Iterator[str]:

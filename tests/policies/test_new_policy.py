@@ -10,7 +10,9 @@ from vcsched.answers.recorder import Recorder
 from vcsched.cache.policy import Policy
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import recording
-from vcsched.features import POLICIES
+from vcsched.features import POLICIES, new_cache
+from vcsched.kube.link import Deleted, Upsert
+from vcsched.kube.objects import Namespace, decode
 
 FROZEN = "example.com/frozen"
 
@@ -55,3 +57,30 @@ def test_a_new_policy_holds_the_same_pod_in_a_replay(cluster, tmp_path):
     list(course.run())
 
     assert len(course.started_s) == 1
+
+
+@pytest.mark.inside
+@pytest.mark.usefixtures("object_faults_expected")
+def test_an_error_in_one_policy_hides_no_event_from_the_next(monkeypatch):
+    seen = []
+
+    class Failing(Policy):
+        def arrived(self, obj):
+            raise KeyError
+
+        leaves = arrived
+
+    class Next(Policy):
+        def arrived(self, obj):
+            seen.append(type(obj).__name__)
+
+        leaves = arrived
+
+    monkeypatch.setattr("vcsched.features.POLICIES", [*POLICIES, Failing, Next])
+    cache = new_cache()
+
+    cache.link.put(Upsert(decode(Namespace, b'{"metadata": {"name": "team", "uid": "1"}}')))
+    cache.link.put(Deleted(Namespace, "team", "1"))
+    cache.drain()
+
+    assert seen == ["Namespace", "Deleted"]

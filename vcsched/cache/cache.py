@@ -17,7 +17,6 @@ from vcsched.cache.cluster_state import ClusterState
 from vcsched.cache.derived.gangs import DerivedGangs
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
 from vcsched.cache.gangs.groups import Groups
-from vcsched.cache.gangs.lingering import LingeringPods
 from vcsched.cache.gangs.shelf import Shelf
 from vcsched.cache.gangs.successors import Successors
 from vcsched.cache.handlers import HANDLERS, loads, pods, queues
@@ -99,7 +98,6 @@ class SchedulerCache:
         self.usage = ResourceUsage(self.cluster_state)
         self.withheld = Withheld(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
-        self.lingering = LingeringPods(self.accounting)
         self.forms = Forms(self.cluster_state.space, compares_tolerations=self.options.compares_tolerations)
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
         self.shelf = Shelf(self._take, steady)
@@ -139,6 +137,7 @@ class SchedulerCache:
         self.policies = [self.cluster_state.add_part(policy(self)) for policy in policies]
         # These run for every event, so the policies that do not define them are left out.
         self._on_arrival = [each.arrived for each in self.policies if type(each).arrived is not Policy.arrived]
+        self._on_deletion = [each.leaves for each in self.policies if type(each).leaves is not Policy.leaves]
         self.hold_reasons = [
             each.hold_reason for each in self.policies if type(each).hold_reason is not Policy.hold_reason
         ]
@@ -225,8 +224,7 @@ class SchedulerCache:
 
     def _read(self, obj: Any) -> None:
         flaw = self._handlers[type(obj)].upsert(self, obj) or ""
-        for arrived in self._on_arrival:
-            arrived(obj)
+        _call_all(self._on_arrival, obj)
         if not flaw and not self.refused:  # the usual case: no flaw to report or to clear
             return
         resource = KINDS[type(obj)]
@@ -271,8 +269,7 @@ class SchedulerCache:
         subject = self._subject_of(message.kind, message.key, message.uid)
         try:
             try:
-                for policy in self.policies:
-                    policy.leaves(message)
+                _call_all(self._on_deletion, message)
             finally:  # or a pod would hold its node for ever
                 self._handlers[message.kind].delete(self, message.key, message.uid)
         except Exception as error:
@@ -368,7 +365,6 @@ class SchedulerCache:
         self.derived.settle()
         if self.namespace_queues.objects:
             self.namespace_queues.refresh()
-        self.lingering.expire(self.steady())
 
     def _settle_tables(self) -> None:
         """Drop unused rows, log entries and counters, and update what pods are charged.
@@ -455,6 +451,18 @@ class SchedulerCache:
     def revert(self, task: Task) -> None:
         """Undo a bind or eviction that failed for good: the task gets the status that its pod shows."""
         pods.revert(self, task)
+
+
+def _call_all[T](functions: Iterable[Callable[[T], None]], argument: T) -> None:
+    """Call every function, also after one has failed, and then raise the first error."""
+    first: Exception | None = None
+    for function in functions:
+        try:
+            function(argument)
+        except Exception as error:
+            first = first or error
+    if first is not None:
+        raise first
 
 
 def _reference_to(obj: Any) -> Reference:

@@ -40,6 +40,9 @@ class Policy:
     def node_changed(self, node: Node, *, is_gone: bool = False) -> None:
         """Note that a node, or what it offers, has changed, or that the node leaves the cluster state."""
 
+    def pod_terminates(self, task: Task) -> None:
+        """Note that the API server shows a pod as terminating."""
+
     def pod_ended(self, task: Task, pod: Pod) -> None:
         """Note that one of our pods has succeeded or failed. `task` still shows the pod's previous version."""
 

@@ -244,7 +244,7 @@ class Lengths:
 
 def never_ends(task: Task) -> bool:
     """Return whether waiting for a pod to end is pointless. That is so for a service, for an interactive pod without a
-    stated run time, and for a pod that is stuck terminating (see `cache.gangs.lingering`).
+    stated run time, and for a pod that is stuck terminating (see `policies.lingering_pods`).
     """
     if task.status == RELEASING:
         return task.lingers

@@ -260,7 +260,8 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
     node = _node(cache, task, status)
     cache.accounting.place(task, status, node)
     if status == RELEASING:
-        cache.lingering.terminating(task, cache.clock(), cache.steady())
+        for policy in cache.policies:
+            policy.pod_terminates(task)
     if task.job is not None:
         cache.accounting.touch(task.job)
         if task.job.derived is not None or task.job.stages is not None:
@@ -348,7 +349,8 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
     cache.accounting.add_task(task, status, node)
     cluster_state.held.join(task)
     if status == RELEASING:
-        cache.lingering.terminating(task, cache.clock(), cache.steady())
+        for policy in cache.policies:
+            policy.pod_terminates(task)
     _mark_flaw(cache, task)
 
 

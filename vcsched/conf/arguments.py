@@ -54,8 +54,7 @@ def _log_warning(_key: str, sentence: str) -> None:
 
 
 class Arguments(Mapping[str, Any]):
-    """The `arguments` of a plugin or an action, with typed getters. `owner` names the plugin or action in warnings, as
-    in `plugin binpack`.
+    """The `arguments` of a plugin or an action; `owner` names it in warnings, as in `plugin binpack`.
 
     `report` takes the key and the finished sentence of a warning; by default it goes to the log.
     """

@@ -58,8 +58,9 @@ SKIP: Final = 5
 
 
 class Fit(NamedTuple):
-    """One reason why a task does not fit a node. Filters return `None` instead if the task fits. With `stands`, the
-    answer is valid until the pod itself changes, so the filter is not called again before that.
+    """One reason why a task does not fit a node; a filter returns `None` if the task fits.
+
+    With `stands`, the answer is valid until the pod itself changes, so the filter is not called again before that.
     """
 
     code: int

@@ -1,10 +1,17 @@
 """SIGTERM reaches the program of a shell script once, and the container lasts until that has saved its work."""
 
+import os
+import signal
+import subprocess
+from contextlib import ExitStack, suppress
+
+import psutil
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
 from tests.cli.shells import SHELLS
 from tests.cli.stopping import stopped
+from vcsched.cli.submit import launcher
 
 SIGWAITS = """
 import os, signal, time
@@ -123,3 +130,37 @@ def test_the_program_of_a_launcher_gets_one_sigterm_whether_or_not_that_forwards
 @pytest.mark.parametrize("line", ["t.sh", "--script saves.py", "python3 saves.py", "sh -c 'exec python3 saves.py'"])
 def test_a_program_that_saves_and_exits_with_0_is_not_complete(tmp_path, logs, line):
     assert stopped("exec python3 saves.py", f"{logs.format(tmp_path)} {line}", program=SIGWAITS) == (143, "saved")
+
+
+@pytest.mark.slow
+def test_bash_ends_if_sigterm_arrives_just_as_its_command_dies():
+    """The shell shares a CPU with this process at the lowest priority, so it often wakes up to both at once."""
+    parts = [*map(launcher.part, ("processes", "terminate")), "sleep 300 & exec 3>&1 4>&2", launcher.part("supervise")]
+    command = [
+        "bash",
+        "--posix",
+        "-c",
+        "\n".join([*parts, "exit $_status"]),
+        "-",
+        "sh",
+        "-c",
+        "echo $$; exec sleep 300",
+    ]
+    cpus = os.sched_getaffinity(0)
+    with ExitStack() as stack:
+        os.sched_setaffinity(0, {min(cpus)})
+        stack.callback(os.sched_setaffinity, 0, cpus)
+        for _ in range(30):
+            shell = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True))
+            stack.callback(os.killpg, shell.pid, signal.SIGKILL)
+            program = psutil.Process(int(shell.stdout.readline()))
+            os.sched_setscheduler(shell.pid, os.SCHED_IDLE, os.sched_param(0))
+            program.kill()
+            with suppress(psutil.NoSuchProcess):
+                while program.status() != psutil.STATUS_ZOMBIE:
+                    pass
+            os.kill(shell.pid, signal.SIGTERM)
+            with suppress(PermissionError):  # only root may raise the priority again
+                os.sched_setscheduler(shell.pid, os.SCHED_OTHER, os.sched_param(0))
+
+            assert shell.wait(60) in (128 + signal.SIGKILL, 128 + signal.SIGTERM)

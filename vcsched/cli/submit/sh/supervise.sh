@@ -11,7 +11,10 @@ _stop_all() { [ -z "$_watcher" ] || _enforce; [ -z "$_grace_s" ] || _kill_later;
 trap '_again=1 _stopped=1; _stop_all 2>/dev/null' TERM
 (trap - INT QUIT; exec "$@" >&3 2>&4 3>&- 4>&-) & _child=$!
 exec 3>&- 4>&- 2>/dev/null
-while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done
+# If a signal arrives just as the command ends, bash can reap the command without noting that, and would wait for ever.
+# shellcheck disable=SC2005,SC2046,SC3028,SC3045 # only bash runs `jobs`, and `echo` joins its lines
+_is_lost() { [ -n "$BASH" ] && [ ! -e /proc/$_child ] && [ -e /proc/$$ ] && _has "$(echo $(jobs -rp))" $_child; }
+while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ] && ! _is_lost; do :; done
 trap '' HUP INT QUIT TERM USR1 USR2
 
 # A command that was stopped does not succeed, or Kubernetes would count it as done after an eviction.

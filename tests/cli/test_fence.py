@@ -1,63 +1,33 @@
 """Two pods of one rank run at once, as after a force deletion, and the older one overwrites nothing."""
 
+# ruff: noqa: F811
+
 import os
 import re
-import signal
 import subprocess
 import sys
 import time
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
 import psutil
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
 from tests.cli.shells import SHELLS
+from tests.cli.writers import (
+    KILLED,
+    data,  # noqa: F401
+    records,
+    running,
+    stopped,
+)
 from tests.system.week.faults.marks import known_fault, require, setting_up
 from vcsched.cli.submit import launcher
 from vcsched.kube import keys
 
-KILLED = 128 + signal.SIGKILL
-SAVES = """#!/usr/bin/env python3
-import os, signal, sys, time
-signal.alarm(60)
-def save(*_):
-    with open(sys.argv[1] + "/checkpoint", "w") as file:
-        file.write(os.environ["VCSCHED_POD"])
-    os._exit(143)
-signal.signal(signal.SIGTERM, save)
-print("up", os.getpid(), flush=True)
-while not os.path.exists(sys.argv[1] + "/done"):
-    time.sleep(0.01)
-"""
-
-
-@pytest.fixture
-def data(tmp_path, monkeypatch):
-    """The volume. Its fence is polled twenty times a second, and nothing is paused or waits."""
-    monkeypatch.setattr(launcher, "POLL_S", 0.05)
-    monkeypatch.setattr(launcher, "PATIENCE", 10**6)
-    monkeypatch.setattr(launcher, "WAIT_S", 0)
-    (tmp_path / "data").mkdir()
-    write("saves.py", SAVES, 0o755)
-    write("../image/saves.py", SAVES, 0o755)
-    return tmp_path / "data"
-
 
 def job_of(data, line="./saves.py"):
     return Submitted(f"--name t --volume d:{data} {line} {data}")
-
-
-@contextmanager
-def running(job, pod, shell="sh", index=0):
-    """Yield the container and its program, once that is up."""
-    with job.start(index, shell, pod=pod) as container:
-        try:
-            up = next(line for line in container.stdout if line.startswith("up "))
-            yield container, psutil.Process(int(up.split()[1]))
-        finally:
-            with suppress(ProcessLookupError):
-                os.killpg(container.pid, signal.SIGKILL)
 
 
 def until(condition):
@@ -65,15 +35,6 @@ def until(condition):
     while not condition():
         assert time.monotonic() < give_up
         time.sleep(0.01)
-
-
-def stopped(container):
-    container.terminate()
-    return container.wait()
-
-
-def records(data):
-    return list(data.rglob(".vcsched-fence-*"))
 
 
 @pytest.mark.slow

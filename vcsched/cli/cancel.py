@@ -23,10 +23,10 @@ from vcsched.cli.workloads.finding import (
     served_kinds,
 )
 from vcsched.cli.workloads.pod_groups import GROUPS, LABELLED, group_name
+from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.keys import REASON_NODE_NOT_READY
 from vcsched.kube.objects import KINDS, Pod
-from vcsched.kube.workloads.outline import at, items, text
+from vcsched.kube.workloads.outline import at, items, mapping, text
 
 _MAY_STILL_WRITE = (
     "had a pod on a node that was not ready. Until that node is back or turned off, the pod may go on writing"
@@ -54,7 +54,7 @@ def _hit_by_outages(cluster: Cluster, namespace: str) -> set[str]:
 
     Events are used because users may not read nodes.
     """
-    query = {"fieldSelector": f"reason={REASON_NODE_NOT_READY}"}
+    query = {"fieldSelector": f"reason={keys.REASON_NODE_NOT_READY}"}
     try:
         events = cluster.request("GET", f"/api/v1/namespaces/{namespace}/events", query=query)
     except ApiError:  # the user may have no right to list events
@@ -93,12 +93,15 @@ def _delete(
 def _against_two_writers(found: Found) -> str:
     """Return advice on how to keep a new job from writing the same files as a surviving pod of the cancelled job.
 
-    A job from `submit` can stop such an old pod (see `cli.submit.fence`), but only if both jobs have the same name.
+    A job from `submit` can stop such an old pod (see `cli.submit.fence`), if both jobs have the same name or
+    fingerprint.
     """
     if not launcher.is_fenced(found.obj):
         return f", so {_OTHER_PATHS}"
-    name = found.obj["metadata"]["name"]
-    return f". Submit again with --name {name} and the same volumes, so that the fence stops it; or {_OTHER_PATHS}"
+    how = f"with --name {found.obj['metadata']['name']} and the same volumes"
+    if keys.FINGERPRINT in mapping(found.obj, "metadata.labels"):
+        how = f"with the same command, or {how}"
+    return f". Submit again {how}, so that the fence stops it; or {_OTHER_PATHS}"
 
 
 def _objects_of(cluster: Cluster, found: Found) -> list[Found]:

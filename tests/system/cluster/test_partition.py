@@ -60,7 +60,7 @@ def user(empty_cluster, tmp_path_factory):
         yield made
         run(NODES / "power.sh", STATE, "off", 5)
         kubectl("delete", "node", "node5")
-        kubectl("delete", "pv", "partitioned", "again", "gang", "--ignore-not-found", "--wait=false")
+        kubectl("delete", "pv", "partitioned", "again", "unnamed", "gang", "--ignore-not-found", "--wait=false")
 
 
 @pytest.fixture
@@ -126,29 +126,31 @@ def test_a_pod_on_a_node_that_is_cut_off_never_writes_over_its_successor(user, w
     assert "may still run" in timeline
 
 
-def test_a_job_that_is_cancelled_and_submitted_again_during_a_partition_has_one_writer(user, writer, tmp_path):
+@pytest.mark.parametrize("name", ["--name again", ""])
+def test_a_job_that_is_cancelled_and_submitted_again_during_a_partition_has_one_writer(user, writer, tmp_path, name):
     """`submit` refuses the job as long as the old pod is only terminating, so the user repeats the command."""
     checkpoint = tmp_path / "again"
-    line = f"submit {POD} --name again --gpus 1 {volume('again', tmp_path)} python {writer} {checkpoint}"
+    mount = volume("again" if name else "unnamed", tmp_path)
+    line = f"submit {POD} {name} -l run=again --gpus 1 {mount} python {writer} {checkpoint}"
     for node, gpus in ("node1", "0"), ("node5", "1"):
         offer_gpus(node, gpus)
     assert (done := user.run(line)).returncode == 0, done
     wait(lambda: writes(checkpoint))
-    (old,) = running("again")
+    (old,) = live("run=again")
     kept_by_kubelet = Path(STATE, "node5/lib/kubelet/pods", old["metadata"]["uid"])
 
     offer_gpus("node1", "1")
     run(NODES / "power.sh", STATE, "unplug", 5)
     wait(lambda: not has(get("node", "node5"), "Ready"))
-    assert user.run("cancel job/again").returncode == 0
+    assert user.run("cancel -l run=again").returncode == 0
     wait(lambda: user.run(line).returncode == 0, 400)
     wait(lambda: len(copies(checkpoint)) == 2)
     assert kept_by_kubelet.exists()
     run(NODES / "power.sh", STATE, "plug", 5)
     wait(lambda: not kept_by_kubelet.exists())
 
-    assert user.run("cancel job/again").returncode == 0
-    wait(lambda: not get("pods", "-l", "job-name=again"))
+    assert user.run("cancel -l run=again").returncode == 0
+    wait(lambda: not get("pods", "-l", "run=again"))
     check_writes(checkpoint, 2)
 
 

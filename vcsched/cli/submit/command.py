@@ -12,7 +12,7 @@ from vcsched.cli.client.cluster import connected
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.logs.streams import Logs
 from vcsched.cli.plan import job_lines
-from vcsched.cli.submit import checks, fence, files, manifest, options, policies, time_signal
+from vcsched.cli.submit import checks, fence, files, manifest, options, policies, resubmission, time_signal
 from vcsched.cli.submit.creation import create, name_user, say_start, user_of
 from vcsched.cli.submit.directives import CommandForSlurmUsers
 from vcsched.cli.submit.environment import variable_warnings
@@ -150,11 +150,13 @@ def prepare(wanted: Obj) -> list[Obj]:
     `take_script` must have run first. Raises `ClickException`.
     """
     wanted["log_file"] = ""
+    given_name, given_env = wanted["name"], dict(wanted["env"])  # directives add random values to both
     if wanted["script"]:
         warn_of_late_options(wanted["command"])
     options.expand_gpu_type(wanted)
     apply_directives(wanted)
     options.complete(wanted)
+    wanted["inputs"] = b"" if given_name else resubmission.inputs_of(wanted, given_env)
     for warning in (*path_warnings(wanted), *time_signal.signal_warnings(wanted)):
         say(f"Warning: {warning}")
     if on_outage := fence.decide(wanted):

@@ -146,7 +146,7 @@ def own_fields(wanted: Obj) -> dict[str, str]:
 def is_fenced(job: Obj) -> bool:
     """Return whether a Job's launcher includes the fence (`sh/fence.sh`).
 
-    The fence lets a later job with the same name stop this Job's pods.
+    The fence lets a later job with the same name or fingerprint stop this Job's pods.
     """
     containers = items(job, "spec.template.spec.containers")
     return any(each["name"] == "VCSCHED_JOB" for container in containers for each in items(container, "env"))

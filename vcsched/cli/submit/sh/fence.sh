@@ -5,8 +5,14 @@
 # record says nothing, so that a user who deletes it ends no job.
 #
 # The record has the job's name and not its UID, so a job that is deleted and submitted again replaces the old pods too.
+# A job with a random name keeps a second record under its fingerprint (resubmission.py), unless it is a renamed copy.
 
-_is_superseded() { _holder=; read -r _holder _rest <"$_record"; [ "${_holder:-$VCSCHED_POD}" != "$VCSCHED_POD" ]; }
+_keys=$VCSCHED_JOB
+[ "${VCSCHED_FINGERPRINT#*-}" != "${VCSCHED_JOB##*-}" ] || _keys="$_keys ${VCSCHED_FINGERPRINT%-*}"
+
+_read_record() { _record=$_prefix$1-$JOB_COMPLETION_INDEX _holder='' _rest=; read -r _holder _rest <"$_record"; }
+_is_ours() { [ "${_holder:-$VCSCHED_POD}" = "$VCSCHED_POD" ]; }
+_is_superseded() { for _key in $_keys; do _read_record $_key; _is_ours || return 0; done; false; }
 
 # Signals everything but the watcher, parents first, and again until no process is new. `tee` writes to the volume too.
 _signal_all() (
@@ -46,13 +52,18 @@ _watch() {
   done
 }
 
-# Takes the record in the first of these folders that is writable. A link that the search finds may lead off the volume.
+# Takes the records in the first of these folders that is writable. A link that the search finds may lead off the volume.
+# Sets `_inherited` to the keys whose records existed, and `_former` to an earlier pod that may still run.
 _claim_in() {
   for _folder; do
-    _record=${_folder%/}/.vcsched-fence-$VCSCHED_NAMESPACE.$VCSCHED_JOB-$JOB_COMPLETION_INDEX _former='' _has_ended=
+    _prefix=${_folder%/}/.vcsched-fence-$VCSCHED_NAMESPACE. _inherited='' _former=
     case $_folder in */) [ ! -L "${_folder%/}" ] || continue;; esac
-    read -r _former _has_ended <"$_record"
-    echo "$VCSCHED_POD" >"$_record" && return
+    for _key in $_keys; do
+      _read_record $_key
+      echo "$VCSCHED_POD" >"$_record" || continue 2
+      [ -z "$_holder" ] || { _inherited="$_inherited $_key"; [ -n "$_rest" ] || _former=$_holder; }
+    done
+    return 0
   done
   false
 }
@@ -73,7 +84,10 @@ _claim() {
 _release() {
   [ -n "$_watcher" ] || return 0
   kill -KILL $_watcher
-  if _is_superseded; then :; elif [ -n "$_former" ]; then echo "$VCSCHED_POD ended" >"$_record"; else rm -f "$_record"; fi
+  for _key in $_keys; do
+    _read_record $_key; _is_ours || continue
+    case "$_inherited " in *" $_key "*) echo "$VCSCHED_POD ended" >"$_record";; *) rm -f "$_record";; esac
+  done
 }
 
 if ! command -v sleep >/dev/null; then
@@ -82,7 +96,7 @@ elif ! _claim 2>/dev/null; then
   echo "vcsched: this pod has no fence, since it finds no writable folder in $_volumes; name one with --log-dir," \
     "or mount the volume with :ro" >&2
 else
-  if [ -n "$_former" ] && [ -z "$_has_ended" ]; then
+  if [ -n "$_former" ]; then
     echo "vcsched: pod $_former has not recorded its end; in case it still runs, this one waits $_wait_s seconds" >&2
     trap 'kill $!; exit 143' TERM; sleep $_wait_s & wait $!
   fi

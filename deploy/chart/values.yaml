@@ -14,7 +14,7 @@ custom:
   # false installs the scheduler alone, for a cluster that keeps Volcano's controllers and webhooks.
   controller_enable: true
   # The admission policies. Default: as controller_enable. Before Kubernetes 1.36, the controllers' webhook replaces the one for
-  # interrupted pods (docs/reference/job-commands.md#interrupted-pods); under Argo CD, that needs webhook_cert_manager.
+  # interrupted pods (docs/reference/job-commands.md#interrupted-pods).
   admission_enable: ~
   # The webhook's checks and defaults, for what policies cannot do (docs/concepts/controllers.md#admission).
   webhook_enable: false

@@ -9,7 +9,16 @@ import yaml
 
 from tests.matrix.cluster import Cluster
 from tests.support.deploy.chart_parts import MONITORING, SCHEDULER, THE_CONTROLLERS, container
-from tests.support.deploy.rendering import CHART, DEPLOY, VERSION, RenderError, chart, kustomization, rights
+from tests.support.deploy.rendering import (
+    BEFORE_POLICIES,
+    CHART,
+    DEPLOY,
+    VERSION,
+    RenderError,
+    chart,
+    kustomization,
+    rights,
+)
 from tests.support.harness import SessionWorld
 from tests.support.programs import program
 from tests.support.workloads.described_kinds import DOCUMENTED_KINDS
@@ -54,7 +63,8 @@ def test_helm_finds_nothing_to_complain_of():
 
 @pytest.mark.parametrize("webhook", [False, True])
 def test_the_chart_installs_what_the_kustomizations_do(webhook):
-    expected = kustomization("first", ".", "admission", "admission/webhook" if webhook else "controllers")
+    others = ["admission/webhook"] if webhook else ["controllers", "admission/interruptions"]
+    expected = kustomization("first", ".", "admission", *others)
     del expected["Namespace/volcano-system"]
     custom = {
         "scheduler_replicas": 1,
@@ -65,7 +75,7 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
         "scheduler_resources": container(expected[SCHEDULER])["resources"],
         "controller_resources": container(expected[THE_CONTROLLERS])["resources"],
     }
-    rendered = chart(custom=custom, network_policy={"enable": False})
+    rendered = chart(*[BEFORE_POLICIES] * webhook, custom=custom, network_policy={"enable": False})
     plugins = "  - name: numa-aware\n  - {name: fairshare, arguments: {fairshare.persistState: 'true'}}\n"
     plugins += "  - {name: deviceshare, arguments: {deviceshare.VGPUEnable: true}}\n"
     plugins += "  - name: network-topology-aware\n"

@@ -17,4 +17,6 @@ webhooks:
     admissionReviewVersions: [v1]
     sideEffects: None
     timeoutSeconds: 3 # a kubelet reports one pod at a time
-    failurePolicy: Ignore # a kubelet must always be able to report
+    # Only a false report of success gets here. While no controller answers, the kubelet repeats it and the pod stays
+    # Terminating. With Ignore, the pod's Job would complete with its work undone.
+    failurePolicy: Fail

@@ -3,15 +3,15 @@
 {{/*
 "policy", "webhook" or "": what fails an interrupted pod that has exited with 0.
 
-Where the cluster cannot be seen, as in `helm template`, each rendering would make a new certificate. There, the webhook is
-not started for this purpose alone, unless cert-manager issues the certificate.
+Where the cluster cannot be seen, as in `helm template`, its version decides.
 */}}
 {{- define "vcsched.failsInterruptedBy" -}}
 {{- $custom := .Values.custom }}
 {{- if include "vcsched.isOn" (dict "value" $custom.admission_enable "otherwise" $custom.controller_enable) }}
-{{- if .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" -}}
+{{- $isAssumed := and (not (lookup "v1" "Namespace" "" "kube-system")) (semverCompare ">=1.36.0-0" .Capabilities.KubeVersion.Version) }}
+{{- if or $isAssumed (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy") -}}
 policy
-{{- else if and $custom.controller_enable (or (include "vcsched.requiresWebhook" .) $custom.webhook_cert_manager (lookup "v1" "Namespace" "" "kube-system")) -}}
+{{- else if $custom.controller_enable -}}
 webhook
 {{- end }}
 {{- end }}

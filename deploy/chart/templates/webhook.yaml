@@ -6,7 +6,7 @@ upgrades; with custom.webhook_cert_manager, cert-manager issues it. Without cust
 A configuration with `failurePolicy: Fail` that is not yet in force is applied with `Ignore`, since no pod serves the webhook.
 A hook waits until one does, and a later hook replaces the configuration by the final one. That stays part of the release, so
 `helm uninstall` deletes it. Where the cluster cannot be seen, as in `helm template`, only the final one is rendered.
-Interrupted pods have a configuration of their own, which always has `Ignore` and so is never staged or replaced.
+Interrupted pods have a configuration of their own. It is never staged, because kubelets repeat the reports that it refuses.
 */}}
 {{- if include "vcsched.servesWebhook" . }}
 {{- if not .Values.custom.controller_enable }}
@@ -70,6 +70,7 @@ spec:
 {{- end }}
 {{- $fails := `"failurePolicy":"Fail"` }}
 {{- range $object := $objects }}
+{{- $ownName := $object.metadata.name }}
 {{- $metadata := dict "name" (print $.Release.Name (trimPrefix "vcsched" $object.metadata.name)) "labels" (include "vcsched.labels" $this | fromYaml) }}
 {{- if not $caBundle }}
 {{- $_ := set $metadata "annotations" (dict "cert-manager.io/inject-ca-from" (print $.Release.Namespace "/" $name)) }}
@@ -80,7 +81,7 @@ spec:
 {{- end }}
 {{- $_ := set $object "metadata" $metadata }}
 {{- $live := (lookup $object.apiVersion $object.kind "" $metadata.name).webhooks | default list }}
-{{- if and $seesCluster (contains $fails (toJson $object)) (not (contains $fails (toJson $live))) }}
+{{- if and $seesCluster (not (hasSuffix "-interruptions" $ownName)) (contains $fails (toJson $object)) (not (contains $fails (toJson $live))) }}
 {{- $isStaged = true }}
 {{- $hook := dict "helm.sh/hook" $events "helm.sh/hook-weight" "1" "meta.helm.sh/release-name" $.Release.Name "meta.helm.sh/release-namespace" $.Release.Namespace }}
 ---

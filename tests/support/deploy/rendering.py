@@ -13,6 +13,8 @@ from tests.support.programs import program
 DEPLOY = Path(__file__).parents[3] / "deploy"
 CHART = DEPLOY / "chart"
 VERSION = tomllib.loads((DEPLOY.parent / "pyproject.toml").read_text())["project"]["version"]
+BEFORE_POLICIES = "--kube-version=1.34.0"
+"""The flag for a cluster without MutatingAdmissionPolicy."""
 
 
 class RenderError(Exception):
@@ -36,7 +38,7 @@ def _by_name(text):
 
 def chart(*flags, release="vcsched", namespace="volcano-system", source=CHART, **values):
     """The chart's objects by "Kind/name". Keywords are top-level values."""
-    command = program("helm"), "template", release, str(source), "-n", namespace, "--kube-version=1.34.0", "-f", "-"
+    command = program("helm"), "template", release, str(source), "-n", namespace, "--kube-version=1.38.0", "-f", "-"
     return _by_name(_run(*command, *flags, given=json.dumps(values)))
 
 

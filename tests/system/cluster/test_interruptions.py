@@ -1,13 +1,14 @@
 """A plain Job whose program exits with 0 at SIGTERM is evicted, after a `helm install` with the default admission."""
 
 import json
+import time
 from collections.abc import Iterator
 
 import pytest
 import yaml
 
 from tests.system.cluster.helm import helm, install
-from tests.system.cluster.kubectl import JOBS, ROOT, apply, container, get, has, kubectl, name_of, running, wait
+from tests.system.cluster.kubectl import JOBS, ROOT, SYSTEM, apply, container, get, has, kubectl, name_of, running, wait
 
 SAVES = """
 import signal, sys, time
@@ -29,17 +30,28 @@ def ready() -> set[str]:
     return {name for name in map(name_of, running("train")) if "ready" in kubectl("logs", name, ok=False)}
 
 
-def test_an_evicted_gang_that_exits_with_0_runs_again(installed: None) -> None:
+def run_controllers(replicas: int) -> None:
+    kubectl("scale", "deployment/vcsched-controllers", f"--replicas={replicas}", namespace=SYSTEM)
+    wait(lambda: len(get("pods", "-l", "app.kubernetes.io/component=controllers", namespace=SYSTEM)) == replicas)
+
+
+@pytest.mark.parametrize("are_controllers_down", [False, True])
+def test_an_evicted_gang_that_exits_with_0_runs_again(installed: None, are_controllers_down: bool) -> None:
     job = yaml.safe_load((ROOT / "examples" / "job.yaml").read_text())
     job["spec"]["template"]["spec"]["containers"] = [container(SAVES)]
     apply(job)
     wait(lambda: len(ready()) == 3)
     evicted = ready()
+    if are_controllers_down:
+        run_controllers(0)
 
     for name in evicted:
         eviction = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}})
         kubectl("create", "--raw", f"/api/v1/namespaces/{JOBS}/pods/{name}/eviction", "-f", "-", given=eviction)
 
+    if are_controllers_down:
+        time.sleep(15)  # the programs have exited, and their kubelets have tried to report that
+        run_controllers(1)
     wait(lambda: not evicted & set(map(name_of, get("pods"))))
     wait(lambda: len(ready()) == 3 or has(get("job.batch", "train"), "Complete"))
     status = get("job.batch", "train")["status"]

@@ -28,7 +28,7 @@ PODS, JOBS = "/api/v1/namespaces/interruptions/pods", "/apis/batch/v1/namespaces
 WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations"
 SPEC = {"schedulerName": "volcano", "nodeName": "n", "restartPolicy": "Never"}
 SPEC["containers"] = [{"name": "main", "image": "busybox"}]
-FAILS, SUCCEEDS = ("Failed", "Interrupted"), ("Succeeded", None)
+FAILS, REFUSED = ("Failed", "Interrupted"), ("refused", None)
 
 
 @contextmanager
@@ -69,6 +69,8 @@ def upgrade_kubernetes(site: Site) -> None:
 def probed(site: Site, **status: str) -> tuple[str, str | None]:
     """Return the phase and the reason that would be stored if the pod `probe` reported its success."""
     code, pod = site.send("PATCH", f"{PODS}/probe/status?dryRun=All", {"status": {"phase": "Succeeded", **status}})
+    if code == 500 and "failed calling webhook" in pod["message"]:
+        return REFUSED
     assert code == 200, pod
     return pod["status"]["phase"], pod["status"].get("reason")
 
@@ -161,15 +163,18 @@ def test_a_pod_keeps_the_reason_that_its_kubelet_gives(site: Site) -> None:
     assert probed(site, reason="Evicted") == ("Failed", "Evicted")
 
 
-def test_a_kubelet_can_report_while_no_controller_answers(tmp_path: Path) -> None:
+def test_while_no_controller_answers_only_a_false_success_is_refused(tmp_path: Path) -> None:
     with default_install(tmp_path, has_webhook=True) as site:
-        assert probed(site) == SUCCEEDS
+        site.create(PODS, {"metadata": {"name": "finishes"}, "spec": SPEC})
+        wait(lambda: probed(site), REFUSED)
         site.start_controllers()
         wait(lambda: probed(site), FAILS)
 
         site.controllers.kill()
 
-        assert probed(site) == SUCCEEDS
+        assert probed(site) == REFUSED
+        assert [probed(site, phase=phase)[0] for phase in ("Running", "Failed")] == ["Running", "Failed"]
+        assert site.send("PATCH", f"{PODS}/finishes/status", {"status": {"phase": "Succeeded"}})[0] == 200
 
 
 def test_the_webhook_of_a_default_install_tells_its_callers_nothing_about_queues(tmp_path: Path) -> None:
@@ -188,19 +193,19 @@ def test_the_webhook_of_a_default_install_tells_its_callers_nothing_about_queues
 
 
 @pytest.mark.parametrize("value", ["pod_routing_enable", "webhook_enable"])
-def test_helm_waits_only_for_a_webhook_that_can_refuse(tmp_path: Path, value: str) -> None:
-    upgrade, optional = ("upgrade", "vcsched", CHART, "--reset-values"), {"vcsched-interruptions": {"Ignore"}}
+def test_helm_waits_only_for_a_webhook_that_can_refuse_new_objects(tmp_path: Path, value: str) -> None:
+    upgrade, default = ("upgrade", "vcsched", CHART, "--reset-values"), {"vcsched-interruptions": {"Fail"}}
     with default_install(tmp_path, has_webhook=True) as site:
         site.start_controllers()
         assert "await-webhook" not in helm(site, *upgrade)
-        assert failure_policies(site) == optional
+        assert failure_policies(site) == default
 
         for is_new in (True, False):
             assert ("await-webhook" in helm(site, *upgrade, f"--set=custom.{value}=true")) == is_new
-            assert failure_policies(site) == optional | {"vcsched": {"Fail"}}
+            assert failure_policies(site) == default | {"vcsched": {"Fail"}}
 
         helm(site, "rollback", "vcsched", "1")
-        assert failure_policies(site) == optional
+        assert failure_policies(site) == default
         wait(lambda: probed(site), FAILS)  # the controllers still have the first certificate
 
 

@@ -5,3 +5,8 @@ import gc
 
 def pytest_configure():
     gc.set_threshold(20_000, 10, 100)
+
+
+def pytest_collection_finish():
+    """Hide the collected tests from the collections that tests ask for."""
+    gc.freeze()

@@ -40,6 +40,7 @@ def hold_all_locks():
     renews the lock of `logging` there."""
 
     def acquire():
+        gc.unfreeze()  # frozen objects are not listed
         for each in gc.get_referents(*gc.get_objects()):
             if isinstance(each, LOCKS) and each is not logging._lock:
                 each.acquire(blocking=False)

@@ -52,15 +52,16 @@ def group_of(pod: Pod) -> Ref | None:
 
 def controller_of(meta: ObjectMeta) -> Ref | None:
     """Return an object's controller, if that is of a known kind."""
-    for owner in meta.owner_references:
-        if owner.controller and (source := BY_KIND.get((owner.api_version, owner.kind))) is not None:
-            return Ref((source.name, meta.namespace, owner.name), owner.uid)
-    return None
+    owner = controller_ref(meta)
+    if owner is None or (source := BY_KIND.get((owner.api_version, owner.kind))) is None:
+        return None
+    return Ref((source.name, meta.namespace, owner.name), owner.uid)
 
 
 def controller_uid(meta: ObjectMeta) -> str:
     """Return the uid of an object's controller, or ""."""
-    return next((owner.uid for owner in meta.owner_references if owner.controller), "")
+    owner = controller_ref(meta)
+    return "" if owner is None else owner.uid
 
 
 def scoped_uid(namespace: str, uid: str) -> str:
@@ -103,4 +104,7 @@ def reference_to(owner: Workload) -> OwnerReference:
 
 def controller_ref(meta: ObjectMeta) -> OwnerReference | None:
     """Return the owner reference of an object's controller, if it has one."""
-    return next((owner for owner in meta.owner_references if owner.controller), None)
+    for owner in meta.owner_references:
+        if owner.controller:
+            return owner
+    return None

@@ -47,7 +47,7 @@ class Choices:
             claim.choice = Choice(node.name, volume)
             if volume is not None:
                 self._take(volume)
-            _invalidate_shapes(claim)
+            _note_changed_choice(claim)
         for claim in waiting:
             assert claim.choice is not None
             claim.choice.holders.add(task.uid)
@@ -92,7 +92,7 @@ class Choices:
             choice.volume.is_chosen = False
             if choice.volume.is_free and not choice.volume.claim:
                 self._pools[choice.volume.traits.class_name].put(choice.volume)
-        _invalidate_shapes(claim)
+        _note_changed_choice(claim)
 
     def _match(self, claim: Claim, node: Node, taken: list[Volume]) -> Volume | None:
         assert claim.requirement is not None
@@ -112,8 +112,7 @@ def _size(claim: Claim) -> int:
     return claim.requirement.size if claim.requirement is not None else 0
 
 
-def _invalidate_shapes(claim: Claim) -> None:
+def _note_changed_choice(claim: Claim) -> None:
     """Invalidate the shapes of the pods that share a claim, after the choice for it has changed."""
     if len(claim.users) > 1:
-        for user in claim.users:
-            user.match_version = -1
+        claim.invalidate_shapes()

@@ -66,7 +66,7 @@ class Storage:
             task.volume_claims = tuple([self._claim(f"{task.namespace}/{name}") for name in names])
             own = own_claims_of(task.pod)
             for claim in task.volume_claims:
-                _invalidate_shapes(claim)
+                claim.invalidate_shapes()
                 claim.users = (*claim.users, task)
                 if claim.name in own:
                     claim.made_for = task.uid
@@ -78,7 +78,7 @@ class Storage:
         """Unlink a removed pod from its claims and inline disks."""
         for claim in task.volume_claims:
             claim.users = tuple([user for user in claim.users if user is not task])
-            _invalidate_shapes(claim)
+            claim.invalidate_shapes()
             self._drop_if_unused(claim)
         task.volume_claims = task.disks = ()
 
@@ -273,9 +273,3 @@ def _share_texts(claim: Claim, volume: Volume) -> None:
         volume.claim = claim.key
     if volume.claim_uid == claim.uid:
         volume.claim_uid = claim.uid
-
-
-def _invalidate_shapes(claim: Claim) -> None:
-    """Invalidate the shapes of a claim's pods, because the set of pods that share the claim has changed."""
-    for user in claim.users:
-        user.match_version = -1

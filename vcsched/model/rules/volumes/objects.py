@@ -72,6 +72,11 @@ class Claim:
         self.uid = self.owner = self.volume_name = self.selected_node = self.flaw = ""
         self.requirement: VolumeRequirement | None = None
 
+    def invalidate_shapes(self) -> None:
+        """Make the pods that use this claim compute their shapes again."""
+        for user in self.users:
+            user.match_version = -1
+
     @property
     def name(self) -> str:
         return self.key.partition("/")[2]

@@ -29,6 +29,7 @@ from vcsched.plugins._automatic.protected_share import ProtectedShare
 from vcsched.plugins._automatic.queue_gates import QueueGates
 from vcsched.plugins._automatic.queue_limits import QueueLimits
 from vcsched.plugins._automatic.shard_rules import ShardRules
+from vcsched.plugins._automatic.stopped_nodes import StoppedNodes
 from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.policies.node_health.tracker import NodeHealth
 from vcsched.reporting.node_health import HealthReporter
@@ -101,6 +102,7 @@ class Scheduler:
         self._pod_limit = QueueLimits(Arguments())
         self._autoscaling = Autoscaling(Arguments())
         self._health_reporter = HealthReporter(cache)
+        self._stopped_nodes = StoppedNodes(Arguments())
         self._health_rules = Opening(HealthRules.name, -1, _always), HealthRules(Arguments())
         self.configure(configuration)
 
@@ -211,6 +213,7 @@ class Scheduler:
             plugins.append((Opening(QueueLimits.name, last_tier, _always), self._pod_limit))
         if self.cache.part(Autoscaler).detect() or self._autoscaling.was_on:
             plugins.append((Opening(Autoscaling.name, last_tier, _always), self._autoscaling))
+        plugins.append((Opening(StoppedNodes.name, last_tier, _always), self._stopped_nodes))
         ssn = Session(
             self.cache,
             self.configuration,

@@ -12,7 +12,7 @@ from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import recording
 from vcsched.features import POLICIES, new_cache
 from vcsched.kube.link import Deleted, Upsert
-from vcsched.kube.objects import Namespace, decode
+from vcsched.kube.objects import Namespace, Node, decode
 
 FROZEN = "example.com/frozen"
 
@@ -84,3 +84,22 @@ def test_an_error_in_one_policy_hides_no_event_from_the_next(monkeypatch):
     cache.drain()
 
     assert seen == ["Namespace", "Deleted"]
+
+
+@pytest.mark.inside
+@pytest.mark.usefixtures("object_faults_expected")
+def test_a_deleted_node_leaves_the_cluster_state_although_a_policy_fails_on_it(monkeypatch):
+    class Failing(Policy):
+        def node_changed(self, node, *, is_gone=False):
+            if is_gone:
+                raise KeyError
+
+    monkeypatch.setattr("vcsched.features.POLICIES", [Failing, *POLICIES])
+    cache = new_cache()
+
+    cache.link.put(Upsert(decode(Node, b'{"metadata": {"name": "n", "uid": "1"}}')))
+    cache.link.put(Deleted(Node, "n", "1"))
+    cache.drain()
+
+    assert not cache.cluster_state.nodes_by_name
+    assert not any(cache.cluster_state.node_at)

@@ -5,11 +5,14 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from mypy_extensions import mypyc_attr
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from vcsched.cache.cache import SchedulerCache
     from vcsched.conf.configuration import Configuration
     from vcsched.kube.link import Deleted
     from vcsched.kube.objects import Pod
     from vcsched.model.node import Node
+    from vcsched.model.object_faults import Isolation
     from vcsched.model.task import Task
 
 
@@ -59,3 +62,12 @@ class Policy:
 
     def nodes_settled(self) -> None:
         """Read the node table, if needed. It is called once rows and columns are fixed for the coming session."""
+
+
+def tell_policies(cache: SchedulerCache, isolation: Isolation, call: Callable[[Policy], None]) -> None:
+    """Call one method of every policy. An error stops the object of `isolation`, but not the other policies or the
+    caller.
+    """
+    for policy in cache.policies:
+        with isolation:
+            call(policy)

@@ -8,6 +8,7 @@ import math
 from typing import TYPE_CHECKING
 
 from vcsched.cache.handlers import pods
+from vcsched.cache.policy import tell_policies
 from vcsched.kube.keys import OVERSUBSCRIPTION_CPU, OVERSUBSCRIPTION_MEMORY
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import MOST, QuantityError
@@ -78,8 +79,7 @@ def write_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None 
     cache.accounting.set_capacity(node, with_oversubscription | offered, plain | offered)
     for kind in state.held.kinds:
         kind.capacity_written(node)
-    for policy in cache.policies:
-        policy.node_changed(node)
+    tell_policies(cache, state.object_faults.isolate(node), lambda policy: policy.node_changed(node))
     return are_new
 
 
@@ -106,8 +106,7 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
     for kind in cluster_state.held.kinds:
         kind.node_gone(node)
     cluster_state.gpu_types.read_node(node, {})
-    for policy in cache.policies:
-        policy.node_changed(node, is_gone=True)
+    tell_policies(cache, cluster_state.object_faults.isolate(node), lambda each: each.node_changed(node, is_gone=True))
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None
     del cluster_state.nodes_by_name[node.name]

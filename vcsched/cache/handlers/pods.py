@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from vcsched.cache.forms import UnreadPod
 from vcsched.cache.gangs.unread_annotations import names_topology, report
+from vcsched.cache.policy import tell_policies
 from vcsched.kube.keys import POD_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.model import limits, podflags
 from vcsched.model.amounts.quantity import QuantityError
@@ -117,8 +118,7 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
         pod = _still_stopped(task.pod, pod)
     old, status = task.pod, _status(cache, pod)
     if ours and status in TERMINATED and task.status not in TERMINATED:
-        for policy in cache.policies:
-            policy.pod_ended(task, pod)
+        _note_end(cache, task, pod)
     unconfirmed = _is_unconfirmed(task, pod, status)
     if unconfirmed:
         status = task.status
@@ -260,8 +260,7 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
     node = _node(cache, task, status)
     cache.accounting.place(task, status, node)
     if status == RELEASING:
-        for policy in cache.policies:
-            policy.pod_terminates(task)
+        _note_termination(cache, task)
     if task.job is not None:
         cache.accounting.touch(task.job)
         if task.job.derived is not None or task.job.stages is not None:
@@ -349,8 +348,7 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
     cache.accounting.add_task(task, status, node)
     cluster_state.held.join(task)
     if status == RELEASING:
-        for policy in cache.policies:
-            policy.pod_terminates(task)
+        _note_termination(cache, task)
     _mark_flaw(cache, task)
 
 
@@ -443,3 +441,11 @@ def revert(cache: SchedulerCache, task: Task) -> None:
         _unpark(cache, task)
         task.node_name = task.pod.spec.node_name
         _move(cache, task, _status(cache, task.pod))
+
+
+def _note_end(cache: SchedulerCache, task: Task, pod: Pod) -> None:
+    tell_policies(cache, cache.cluster_state.object_faults.isolate_pod(task), lambda each: each.pod_ended(task, pod))
+
+
+def _note_termination(cache: SchedulerCache, task: Task) -> None:
+    tell_policies(cache, cache.cluster_state.object_faults.isolate_pod(task), lambda each: each.pod_terminates(task))

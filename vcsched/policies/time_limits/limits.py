@@ -48,6 +48,7 @@ class TimeLimits(Policy):
         self.stops = Stops(cache)
         self.next_due = inf  # a unix time, at most the earliest of `_due`
         self._version = -1
+        self._unreadable: set[str] = set()  # the queues whose entry in `times` may be out of date
         self._runs: dict[Job, dict[str, Run]] = {}
         self._parked: dict[str, Run] = {}
         self._due: dict[Job, float] = {}
@@ -89,12 +90,14 @@ class TimeLimits(Policy):
     def _read_queues(self) -> dict[Job, None]:
         """Read the settings of all queues, and return the jobs for which they have changed."""
         self._version, queues, before = self._state.global_version, self._state.queues, self.times
-        self.times = {}
+        self.times, self._unreadable = {}, set()
         if any(key in queue.obj.metadata.annotations for queue in queues.values() for key in KEYS):
             for name, queue in queues.items():
-                times = before.get(name, _OFF)  # an error must not lift the limits of running jobs
+                times = before.get(name, _OFF)  # an error must not reset the clocks of running jobs
+                self._unreadable.add(name)
                 with self._state.object_faults.isolate(queue):
                     times = queue_times([each.obj.metadata.annotations for each in with_named_parents(queue, queues)])
+                    self._unreadable.remove(name)
                 if times != _OFF:
                     self.times[name] = times
         if not self.times:
@@ -192,7 +195,7 @@ class TimeLimits(Policy):
                 self._tell(job, tasks[0], keys.REASON_TIME_LIMIT_NEAR, texts.near(job, run.allowed_s, run.left_s(now)))
             if (left_s := run.left_s(now)) > 0:
                 self._look_again(job, now + left_s - (0.0 if run.is_warned else run.warning_s()))
-            elif self._cache.evictor.pause:
+            elif self._cache.evictor.pause or job.queue_name in self._unreadable:
                 self._look_again(job, now + AGAIN_S)
             else:
                 run.is_stopped = True

@@ -69,10 +69,9 @@ def test_a_stopped_parent_queue_and_node_take_no_pods_over_a_restart(cluster, da
     cluster.wait(lambda: "queue lab is stopped" in cluster.why("below"))
 
     scheduler.kill()
-    scheduler = daemon(*flags, configuration=failing)
-    cluster.wait(lambda: "n-0 is set aside" in scheduler.log)
     cluster.gang("other", pods=4, cpu=1)
     cluster.submit()
+    scheduler = daemon(*flags, configuration=failing)
     cluster.wait(lambda: cluster.bound("other") == 4)
 
     assert {pod["spec"]["nodeName"] for pod in cluster.pods("other")} == {"n-1"}

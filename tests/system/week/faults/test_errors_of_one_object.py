@@ -191,17 +191,20 @@ def test_the_queues_below_a_stopped_parent_keep_their_pods_over_a_restart_and_re
 
 
 @pytest.mark.usefixtures("object_faults_expected")
-def test_a_time_limit_stays_in_force_while_its_queue_cannot_be_read(company_of):
+@pytest.mark.parametrize(("limit", "minutes_left"), [("1h", 0), ("2h", 50)])
+def test_a_job_ends_at_its_queues_current_limit_once_that_can_be_read(company_of, limit, minutes_left):
     cluster = company_of(2, a=16)
-    cluster.period_s = MINUTE
+    cluster.period_s = MINUTE / 2
     cluster.annotate_queue("a", {keys.DEFAULT_TIME_LIMIT: "1h"})
     job = cluster.submit("train", "a", gpus=8)
     assert cluster.starts(job, MINUTE)
 
     with failing(time_limits, "with_named_parents", lambda each: getattr(each, "name", "") == "a"):
-        cluster.annotate_queue("a", {"example.com/changed": "true"})
-        assert not cluster.run(55 * MINUTE, lambda: not job.placed)
-        assert cluster.run(10 * MINUTE, lambda: not job.placed)
+        cluster.annotate_queue("a", {keys.DEFAULT_TIME_LIMIT: limit, "example.com/changed": "true"})
+        assert not cluster.run(70 * MINUTE, lambda: not job.placed)
+
+    assert not cluster.run(max(0, minutes_left - 1) * MINUTE, lambda: not job.placed)
+    assert cluster.run(4 * MINUTE, lambda: not job.placed)
 
 
 @pytest.mark.usefixtures("object_faults_expected")
@@ -312,3 +315,16 @@ def test_a_job_that_has_reached_its_time_limit_stays_stopped_after_a_restart(com
 
     assert cluster.starts(cluster.submit("other", "b", gpus=1), MINUTE)
     assert (train.starts, train.placed) == (1, [])
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_a_node_takes_no_pod_in_the_session_in_which_it_is_stopped():
+    world = SessionWorld()
+    for name in "bad", "good":
+        world.node(name, cpu=2)
+    world.gang("job", pods=4, min_member=1, cpu=1)
+
+    with failing(StrandedPods, "_read", lambda each: getattr(each, "name", "") == "bad"):
+        world.session()
+
+    assert (world.bound("job"), set(world.binds().values())) == (2, {"good"})

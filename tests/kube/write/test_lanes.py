@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from vcsched.kube.link import Bind, Condition, Evict, PodGroupStatus, PodStatus, QueueStatus
+from vcsched.kube.link import Bind, Condition, Evict, LockNode, PodGroupStatus, PodStatus, QueueStatus
 from vcsched.kube.objects import scheduling
 from vcsched.kube.write.lanes import Lanes, PendingWrite, Write, merge
 
@@ -110,3 +110,11 @@ def test_merged_statuses_keep_what_the_newer_one_does_not_say() -> None:
     assert isinstance(group, PodGroupStatus)
     assert group.status == scheduling.PodGroupStatus(phase="Inqueue")
     assert (group.resource_version, group.annotations) == ("6", {"a": "1"})
+
+
+def test_the_releases_of_two_locks_of_one_node_are_both_sent():
+    lanes = Lanes()
+    for no, key in enumerate(("gpu", "npu")):
+        lanes.add(LockNode(no, "n", key, "now", releases=True))
+
+    assert [each.message.key for each in iter(lanes.next, None)] == ["gpu", "npu"]

@@ -226,6 +226,8 @@ def merge(older: Write, newer: Write) -> Write:
 def _key(message: Write) -> str:
     if isinstance(message, QueueStatus):
         return f"queue {message.name}"
+    if isinstance(message, LockNode):  # a node has one lock for each device plugin
+        return f"lock {message.name} {message.key}"
     if isinstance(message, FeatureWrite):  # never merged with another type of write of the same object
         return f"{type(message).__name__} {getattr(message, 'namespace', '')}/{message.name}"
     return message.uid or f"{type(message).__name__} {getattr(message, 'namespace', '')}/{message.name}"

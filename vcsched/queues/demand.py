@@ -1,7 +1,10 @@
-"""The account of what a job demands of its queue. Amounts are by resource name, or else by column.
+"""Computes what a job demands of its queue: which of its pods it needs next, and the resources that they request.
 
 Before admission a job demands its `minResources`, because its pods may not exist yet. Afterwards it demands the pending
-pods that it lacks for its minimum. GPUs count once under their resource, and once under the types that they must have.
+pods that it lacks for its minimum.
+
+Amounts are keyed by resource name or by resource column. A GPU that must be of a certain type appears under two keys,
+such as `nvidia.com/gpu` and `nvidia.com/gpu:h100`.
 """
 
 from copy import copy
@@ -30,10 +33,12 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True)
 class Needs:
-    """The resources that a job needs.
+    """The resources that a job needs in order to start or, once it runs, for one more pod.
 
-    `who` is the subject for messages, such as "this gang". `types` repeats its GPUs, under the names of the GPU types
-    to which the job is confined.
+    - `who`: what messages call the pods in question, such as "this gang".
+    - `amounts`: the resources, by name.
+    - `types`: the job's GPUs once more, under the names of the GPU types to which the job is confined.
+    - `pods`: the number of pods.
     """
 
     who: str
@@ -42,11 +47,15 @@ class Needs:
     pods: int = 0
 
     def limited(self) -> dict[str, float]:
-        """Return all amounts that a queue can limit."""
+        """Return the amounts, the GPU types and `pods` in one dictionary by name, to check against queue limits."""
         return {**self.amounts, **self.types, keys.PODS: float(self.pods)}
 
     def share_name(self, resource: str) -> str:
-        """Return the name of the share that the job counts against, such as `nvidia.com/gpu:h100` for H100s only."""
+        """Return the resource name under which the job's need for `resource` is compared with its queue's share.
+
+        If all of the job's GPUs must be of one type, the name includes that type, as in `nvidia.com/gpu:h100`.
+        Otherwise the result is `resource` itself.
+        """
         whole = [name for name, amount in self.types.items() if amount == self.amounts.get(resource)]
         return min([name for name in whole if split_name(name)[0] == resource], key=len, default=resource)
 
@@ -56,9 +65,9 @@ def _unplaced(job: Job) -> int:
 
 
 def needed_tasks(job: Job) -> list[Task]:
-    """Return the pending pods that a job needs for its minima or, if it has these, one pod.
+    """Return the pending pods that a job needs to reach its own minimum and the minimum of each role.
 
-    Gated pods are taken last.
+    For a job that has reached them, return one pending pod. Pods with scheduling gates are chosen last.
     """
     missing = _unplaced(job)
     if missing >= len(job.pending) or not (job.gated_count or job.role_minimum):
@@ -68,7 +77,10 @@ def needed_tasks(job: Job) -> list[Task]:
 
 
 def next_tasks(job: Job) -> list[Task]:
-    """Return as many pending pods as a job lacks, or else one. This is a cheap `needed_tasks` that ignores roles."""
+    """Return as many pending pods as a job lacks for its minimum, but at least one.
+
+    This is a cheaper variant of `needed_tasks` that ignores roles and scheduling gates.
+    """
     return list(islice(job.pending.values(), max(1, job.missing_pods())))
 
 
@@ -81,7 +93,7 @@ def tasks_to_start(job: Job) -> list[Task]:
 
 
 def minimum_of(job: Job) -> dict[str, float]:
-    """Return a job's `minResources` with their GPU types."""
+    """Return a job's `minResources`, with further entries for the GPU types to which the job is confined."""
     return (job.min_resources or {}) | (job.min_types or {})
 
 
@@ -113,9 +125,11 @@ def amounts_to_start(space: Space, job: Job) -> dict[int, float]:
 
 
 def next_amounts(space: Space, job: Job) -> dict[int, float]:
-    """Return what a job would next add to its queue, by resource column.
+    """Return the resources that a job would next add to its queue's usage, by resource column.
 
-    That is its minimum before admission, then its `needed_tasks`, and one pod once it has its minimum.
+    - Before admission: the job's `minResources`.
+    - After admission: the requests of the pods that the job lacks for its minimum.
+    - Once the job has its minimum: the request of one more pod.
     """
     if job.pending_phase:
         return _admitted_amounts(space, job)
@@ -124,12 +138,15 @@ def next_amounts(space: Space, job: Job) -> dict[int, float]:
 
 
 def _admitted_amounts(space: Space, job: Job) -> dict[int, float]:
-    """Return what the admission of a job adds to its queue's share."""
+    """Return a job's `minResources` and their GPU types by resource column, without the number of pods."""
     return {column: amount for column, amount in by_column(space, minimum_of(job)).items() if column != PODS}
 
 
 def still_needed(task: Task) -> dict[int, float]:
-    """Return the summed requests of a pod and the other pods that its gang lacks, by column; {} if it is pipelined."""
+    """Return the summed requests of a pod and of the other pods that its gang lacks for its minimum, by column.
+
+    Return {} if the pod is pipelined already.
+    """
     if task.job is None or task.status == PIPELINED:
         return {}
     others = [each.request for each in next_tasks(task.job) if each is not task]
@@ -170,10 +187,11 @@ def total_by_name(requests: Iterable[Request]) -> dict[str, float]:
 
 
 def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeColumns | None = None) -> int | None:
-    """Return the column of a job's main resource among the amounts `wanted`.
+    """Return the column of a job's main resource: the one resource by which the job is compared with its queue's share.
 
-    Only resources of which the queue has a `share` count. Devices come first, since a GPU job's CPUs come with the
-    node. Next, the resource with the highest ratio of wanted amount to share wins.
+    `wanted` is what the job requests, and `share` is what its queue deserves, both by column. Only the resources of
+    which the queue has a share are candidates. A device wins over CPUs and memory, because a GPU job's CPUs come with
+    the node. Otherwise the resource of which the job wants the largest fraction of the share wins.
 
     Return None if the queue has no share of any wanted resource. With `types`, also return None if the job needs a GPU
     type of which the queue has no share.

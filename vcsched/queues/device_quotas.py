@@ -1,4 +1,7 @@
-"""Which entries of a capability limit devices under `capacity` (spec 05 §10). `proportion` applies all of them."""
+"""Decides which device quotas in a queue's capability the `capacity` plugin enforces (spec 05 §10).
+
+A device quota is an entry such as `deviceclass/<class>`. The `proportion` plugin enforces all such entries.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -21,7 +24,10 @@ class DeviceQuotaRules:
         )
 
     def ignores(self, name: str, most: float) -> bool:
-        """Return whether an entry of a capability is a device quota that is ignored: turned off, or a count of 0."""
+        """Return whether the capability entry `name: most` is a device quota that has no effect.
+
+        A quota has no effect if the plugin's arguments turn its kind off, or if it sets the number of devices to 0.
+        """
         if not class_of(name) or is_typed(name):
             return False
         return not self.is_on or (most == 0 if name == resource_of(class_of(name)) else not self.has_capacities)

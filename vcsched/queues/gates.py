@@ -1,4 +1,7 @@
-"""Which pods wait behind the scheduling gate that is removed once their queue can hold them (spec 02 §16.6)."""
+"""Recognizes the pods that use the queue allocation gate (spec 02 §16.6).
+
+The scheduler removes this scheduling gate from a pod once the pod fits the limits of its queue.
+"""
 
 from typing import TYPE_CHECKING
 

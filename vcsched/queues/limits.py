@@ -1,8 +1,10 @@
 """The limits on what each queue may use. No other module reads the capability column of the queue table.
 
 A capability applies to the jobs of its queue and, in a hierarchy, of the queues below it. It has no effect unless
-`proportion` or `capacity` is configured. Those plugins enforce it together with the guarantees of other queues, and
-`pod-limit` enforces the columns that they leave out. A new kind of limit is a `Capability` that `Limits.over` returns.
+`proportion` or `capacity` is configured. These two plugins enforce the limits on resources, together with the
+guarantees of other queues. The plugin `pod-limit` enforces the other limits, such as the number of pods.
+
+To add a kind of limit, subclass `Capability` and return it from `Limits.over`.
 """
 
 from math import inf
@@ -52,14 +54,14 @@ class QueueState(Protocol):
 
 
 class Capability:
-    """One limit of the queue named `queue`.
+    """One limit that the queue named `queue` sets, such as its `spec.capability` or its cap on one user.
 
     - `most`: the limit's amounts, by resource column.
     - `members`: the table rows of the queues in which the limit applies, by queue name.
     - `is_narrow`: whether the limit covers only some jobs of these queues, as a per-user cap does.
 
-    Shares ignore narrow limits. A job that exceeds a narrow limit is not admitted, reserves nothing and does not count
-    as demand.
+    Fair shares are computed without regard to narrow limits. Instead, a job that would exceed a narrow limit is not
+    admitted, gets no reservation, and does not count as demand of its queue.
     """
 
     def __init__(self, table: QueueTable, queue: str, most: list[float]) -> None:
@@ -79,35 +81,43 @@ class Capability:
         return title(self.queue, queue)
 
     def reason(self, queue: str, found: list[Excess], needs: Needs) -> Why:
-        """Explain to a job of `queue` that it would exceed this limit."""
+        """Return the reason to show to a job of `queue` that would exceed this limit in the resources `found`."""
         return over_limit(self.title(queue), found, needs)
 
     def per_job(self, job: Job) -> dict[int, float]:
-        """Return, by column, what a job takes of this limit besides its pods' requests, such as a slot of a cap on
-        jobs.
+        """Return what a job as a whole takes of this limit, besides the requests of its pods, by column.
+
+        For example, a job that starts counts as 1 against a cap on the number of running jobs.
         """
         return {}
 
     def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
         """Return, by column, how much of this limit must be unused for the plugin `pod-limit` to allow a pod.
 
-        The pod's gang already holds `held_pods` pods. All further pods that the gang needs count, because pods without
-        requests are placed last.
+        The base class checks only the number of pods. It asks for all the pods that the gang still lacks, beyond the
+        `held_pods` pods that are placed already.
         """
+        # Pods without requests are placed last, so the whole gang is checked now rather than pod by pod.
         lacking = 0.0 if task.job is None else task.job.min_available - task.job.counts[SUCCEEDED] - held_pods
         return {PODS: max(dict(task.request.items).get(PODS, 1.0), lacking)} if self.most[PODS] < inf else {}
 
     def used(self, column: int) -> float:
-        """Return what the jobs that this limit covers are charged of a resource."""
+        """Return how much of a resource the jobs under this limit use, including their pipelined pods."""
         charged = self._table.cells.charged[column]
         return sum([charged[row] for row in self.members.values()], 0.0)
 
     def admitted(self, column: int) -> float:
-        """Return how much of a resource admitted jobs still need for their minimum. Only per-user limits count this."""
+        """Return how much of a resource the admitted jobs under this limit still lack of their `minResources`.
+
+        Only narrow limits, such as per-user caps, track this amount. Other limits return 0.
+        """
         return 0.0
 
     def held_below(self, queue: str, priority: int, column: int) -> float:
-        """Return how much of a resource the jobs of `queue` below `priority` hold. Only per-user limits count this."""
+        """Return how much of a resource is held by the jobs of `queue` whose priority is lower than `priority`.
+
+        Only narrow limits, such as per-user caps, track this amount. Other limits return 0.
+        """
         return 0.0
 
     def is_obsolete(self) -> bool:
@@ -115,7 +125,7 @@ class Capability:
         return False
 
     def unused(self, column: int) -> float:
-        """Return what is left of a resource. It is negative if the limit is exceeded."""
+        """Return how much of a resource is left under this limit. The result is negative if the limit is exceeded."""
         return self.most[column] - self.used(column)
 
 
@@ -153,11 +163,14 @@ class Limits:
         return self._tree
 
     def lineage(self, queue: Queue) -> list[Queue]:
-        """Return the queues whose limits and shares apply to a queue, beginning with itself."""
+        """Return `queue`, followed by the ancestors whose limits and shares also apply to it, nearest first."""
         return lineage(queue, self._state.queues) if self.is_hierarchical else [queue]
 
     def over(self, subject: Job | str) -> list[Capability]:
-        """Return the capabilities that apply to a job or queue, nearest first."""
+        """Return the capabilities that apply to a job or queue.
+
+        For a job, the caps on its user come first. Then come the limits of the queue, of its parent, and so on.
+        """
         if isinstance(subject, str):
             return self.by_queue().get(subject) or []
         found = self.by_queue().get(subject.queue_name) or []
@@ -173,7 +186,10 @@ class Limits:
         return self._state.user_caps.columns
 
     def narrow_needs(self, job: Job) -> dict[int, float]:
-        """Return what a job needs of its narrow (per-user) limits to start or, once started, for one more pod."""
+        """Return what a job needs of the resources that its narrow limits, such as per-user caps, restrict, by column.
+
+        These are the amounts for the job to start or, if it has started, for one more pod.
+        """
         narrow, needs = self.narrow(job), {}
         amounts = by_column(self._state.space, needs_of(job).limited()) if narrow else {}
         for each in narrow:
@@ -190,9 +206,10 @@ class Limits:
         return bool(self.pod_limits() or self.narrow_columns())
 
     def by_queue(self) -> dict[str, list[Capability]]:
-        """Return the capabilities that apply to each queue, nearest first, for the queues that have any.
+        """Return the capabilities that apply to each queue, by queue name. Queues without any limit are left out.
 
-        The result is the same object until any limit changes, per-user ones included.
+        A queue's own capability comes before those of its ancestors. The same dictionary object is returned until a
+        limit or a per-user cap changes, so a caller can detect changes with `is`.
         """
         if self._version != (version := self._current_version()):
             self._version, self._lowest = version, None
@@ -221,11 +238,11 @@ class Limits:
         ]
 
     def could_ever_hold(self, subject: Job | str, amounts: Mapping[int, float]) -> bool:
-        """Return whether some amounts would be within the limits if nothing else ran."""
+        """Return whether `amounts` would fit all limits of a job or queue if nothing else ran."""
         return all(amount <= each.most[column] for each in self.over(subject) for column, amount in amounts.items())
 
     def lowest(self) -> FloatArray:
-        """Return the lowest capability over each queue, by resource and row."""
+        """Return the lowest capability among each queue and its ancestors, by resource and queue row."""
         by_queue = self.by_queue()
         if self._lowest is None:
             self._lowest = np.full(self.stated.shape, inf)
@@ -234,7 +251,10 @@ class Limits:
         return self._lowest
 
     def pod_limits(self) -> dict[int, float]:
-        """Return the lowest limit on pods over each queue that has one, by its row."""
+        """Return the most pods that each queue may have, by queue row, for the queues that have such a limit.
+
+        The limits of a queue's ancestors count too.
+        """
         self.by_queue()
         return self._pod_limits
 
@@ -242,13 +262,13 @@ class Limits:
     def stated(self) -> FloatArray:
         """The `spec.capability` of each queue, by resource and row, without the limits of its ancestors.
 
-        It is the input for dividing the cluster and for showing a queue, and does not say what a job may use.
+        Use it to divide the cluster or to display a queue. To find out what a job may use, call `over` or `left`.
         """
         stated: FloatArray = self._table.capability[:, : self._table.n]
         return stated
 
     def ignores(self, name: str, most: float) -> bool:
-        """Return whether an entry of a capability is a device quota that limits nothing."""
+        """Return whether the capability entry `name: most` is a device quota that has no effect."""
         return self._device_rules is not None and self._device_rules.ignores(name, most)
 
     def _current_version(self) -> tuple[int, int]:
@@ -276,13 +296,15 @@ class Limits:
         return found
 
     def _cohorts(self, own: dict[str, Capability]) -> list[str]:
-        """Return the queues whose limit on pods covers only the queues that deserve pods, like a cohort in Kueue.
+        """Return the names of the queues that stand for a Kueue cohort, or for a member of one, and that limit pods.
 
-        `vcsched migrate` 0.3.0 wrote no marker on such a cohort, but its top queue always deserves exactly its limit.
+        The pod limit of such a queue applies only to the queues that list `pods` in `spec.deserved`. `own` has each
+        queue's own capability, by queue name.
         """
         deserved = self._table.cells.deserved[PODS]
         members = {name: queue for name, queue in self._state.queues.items() if keys.PODS in queue.obj.spec.deserved}
         limited = [name for name in members if name in own and own[name].most[PODS] < inf]
+        # `vcsched migrate` 0.3.0 wrote no marker on a cohort, but its top queue always deserves exactly its limit.
         tops = {name for name in limited if own[name].most[PODS] == deserved[members[name].row]}
         tops &= {queue.obj.spec.parent for queue in members.values()}
         return [name for name in limited if any(each.name in tops for each in self.lineage(members[name]))]
@@ -306,8 +328,9 @@ def counts_against(limit: Container[str], job: Job | None) -> bool:
 
 
 def _contents(by_queue: dict[str, list[Capability]]) -> dict[str, list[object]]:
-    """Return a value that is equal for equal capabilities. Members are listed once, under the limiting queue."""
+    """Return plain values that describe the capabilities in `by_queue`, so that `==` detects a changed limit."""
     return {
+        # Members are listed once, under the limiting queue.
         name: [(each.most, each.members) if each.queue == name else each.queue for each in found]
         for name, found in by_queue.items()
     }

@@ -1,4 +1,4 @@
-"""The reasons that queues give, so that all plugins use the same words for the same obstacle."""
+"""Builds the messages that say why a queue refuses a job, so that all plugins word the same obstacle alike."""
 
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
@@ -22,7 +22,10 @@ def closed(queue: Queue) -> Why:
 
 
 def title(owner: str, queue: str) -> str:
-    """Return how a message to a job of `queue` names the owner of a limit: `alice`, or `team (above alice)`."""
+    """Return how a message to a job of `queue` names the queue `owner`, which sets a limit.
+
+    The result is `alice` for the job's own queue, and `team (above alice)` for an ancestor.
+    """
     return queue if queue == owner else f"{owner} (above {queue})"
 
 
@@ -32,7 +35,7 @@ def over_limit(queue: str, found: list[Excess], needs: Needs) -> Why:
 
 
 def over_user_cap(user: str, queue: str, found: list[Excess], needs: Needs) -> Why:
-    """Explain that a job would exceed the cap on its user: that on GPUs, or else that on jobs."""
+    """Explain that a job would exceed its user's cap on GPUs or on running jobs. If both apply, name only the GPUs."""
     if gpus := [each for each in found if each.name != JOBS]:
         return _over(messages.OVER_USER_GPUS, gpus, needs, user=user, queue=queue)
     limit, running = counted(int(found[0].limit // ONE), "job"), int(found[0].taken // ONE)
@@ -69,7 +72,8 @@ def guaranteed_away(
 ) -> Why | None:
     """Explain that the free resources are guaranteed to other queues; return None if no other queue has a guarantee.
 
-    `besides` is a phrase that names what else takes the resources.
+    `guarantees` has each queue's guaranteed amount of the resource in `excess`, by queue name. `besides` is text to
+    append after the names of these queues, such as " or in use".
     """
     others = {name: amount for name, amount in guarantees.items() if amount > 0 and name != queue}
     if not others:
@@ -93,7 +97,7 @@ def held_for_admitted() -> Why:
 
 
 def dearest(found: Iterable[Excess]) -> Excess:
-    """Return the excess to report. An excess of a device is preferred to an excess of memory or CPU."""
+    """Return the exceeded resource that a message should name. Devices are preferred to memory and CPUs."""
     return max(found, key=lambda excess: dearness(excess.name))
 
 

@@ -1,7 +1,7 @@
-"""The shares of queues, as `proportion` and `capacity` offer them to the rest of the scheduler.
+"""The interface through which `proportion` and `capacity` tell the rest of the scheduler what each queue deserves.
 
-A share is no limit: a queue may borrow beyond it. It decides which job goes first, and which may reclaim. Arrays are by
-resource column and queue row.
+A share is not a limit, because a queue may borrow beyond its share. Shares decide which job goes first, and which job
+may reclaim. Arrays are indexed by resource column and queue row.
 """
 
 from typing import TYPE_CHECKING, Protocol
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 class Shares(Protocol):
     """The fair shares of the queues in one session.
 
-    `exist` is set if a plugin divides the cluster among queues, and `allow_borrowing` unless the switch
-    `sharesAreLimits` is on.
+    - `exist`: whether some plugin divides the cluster among the queues.
+    - `allow_borrowing`: whether a queue may exceed its share. It is False under the switch `sharesAreLimits`.
     """
 
     exist: bool
@@ -39,21 +39,23 @@ class Shares(Protocol):
         """Return what each queue would deserve if all queues were busy and all nodes were in service."""
 
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether further amounts would take a queue beyond its current share."""
+        """Return whether a queue would exceed its current share if it also held `wanted`, which is by column."""
 
     def is_reached(self, queue: Queue) -> bool:
-        """Return whether a queue has used up its share, so that its further jobs borrow and wait for other queues'
-        jobs.
+        """Return whether a queue has used up its share.
+
+        Any further job of such a queue would borrow, and so comes after the jobs of queues that are within their
+        shares.
         """
 
     def would_reclaim(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether a queue could reclaim some amounts, for pods that do not exist yet."""
+        """Return whether a queue could reclaim `wanted` from other queues, for a job whose pods do not exist yet."""
 
     def is_within_limit(self, queue: Queue, task: Task) -> bool:
         """Return whether a task fits its queue's capabilities without using what is guaranteed to other queues."""
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
-        """Return whether a queue is open, and could hold a task on a cluster of any size."""
+        """Return whether a queue is open, and a task fits its capabilities. The size of the cluster is ignored."""
 
 
 class NoShares:

@@ -9,7 +9,7 @@ from vcsched.columns.table import BoolArray, Cells, FloatArray, IntArray, Sums, 
 
 
 class QueueColumns[Amounts, Number, Count, Flag]:
-    """Every column of the queue table; sums over the jobs attached to a queue (not to its children)."""
+    """The columns of the queue table. A sum covers the queue's own jobs, but not the jobs of its child queues."""
 
     alloc: Amounts
     charged: Amounts
@@ -32,7 +32,10 @@ class QueueSums(Sums, QueueColumns[FloatArray, FloatArray, IntArray, BoolArray])
     cells: QueueColumns[Cells, memoryview[float], memoryview[int], memoryview[int]]
 
     def guaranteed_columns(self, row: int, request: Iterable[tuple[int, float]], pods: int) -> list[int]:
-        """Return the columns of `request` in which queue `row` stays within its guarantee with `pods` more pods."""
+        """Return the resource columns in which the queue in `row` stays within its guarantee if it starts more pods.
+
+        `pods` is the number of new pods, and `request` has the (column, amount) pairs that each of them requests.
+        """
         charged, guarantee = self.cells.charged, self.cells.guarantee
         return [c for c, amount in request if amount and charged[c][row] + pods * amount <= guarantee[c][row]]
 

@@ -1,8 +1,8 @@
 """The tree of queues, and the queues that are not part of it because of an error (spec 05 §9.1).
 
-Every queue has a parent, by name, or the root where none is named. A queue whose parent does not exist, or that is its
-own ancestor, is faulty, and so are its descendants. Each faulty queue has a sentence that says why, and the rest of the
-tree works as usual unless `queueFaultBlocksAll` is on. The tree holds no amounts.
+A queue's parent is the queue that `spec.parent` names, or else the root. A queue is *faulty* if its parent does not
+exist, if it is its own ancestor, or if an ancestor is faulty. Each faulty queue has an error message. The other queues
+work as usual, unless `queueFaultBlocksAll` is on. The tree holds no resource amounts.
 """
 
 from collections.abc import Mapping
@@ -18,7 +18,7 @@ Path = tuple[int, ...]
 
 
 class Children(NamedTuple):
-    """The children of a queue: those that have children themselves, and the leaves."""
+    """The child queues of one queue. `inner` has those with children of their own, and `leaves` has the others."""
 
     inner: list[Queue]
     leaves: set[Queue]
@@ -47,7 +47,7 @@ class Tree:
         self.levels: list[tuple[IntArray, IntArray]] = []  # top first: (rows, their parents' rows)
 
     def fault_of(self, queue: Queue) -> str:
-        """Return why a queue takes no jobs, or "" if it does."""
+        """Return why a queue cannot have jobs, or "" if it can. It may be a parent, or not connected to the root."""
         if queue.row not in self.below:
             return self.faults.get(queue.name, "")
         inner, leaves = self.below[queue.row]

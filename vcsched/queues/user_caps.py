@@ -1,7 +1,10 @@
-"""The caps on each user of a queue, as one `Capability` for each capping queue and user with jobs below it.
+"""Tracks the per-user caps of queues, and what each user holds under them.
 
-The rules are in docs/reference/queues.md. Usage follows the log of changed jobs, which also has the tentative moves of
-a session. It is brought up to date when it is read, so a cluster without caps does no work here.
+There is one `UserCap` for each pair of a queue that sets caps and a user with jobs in or below that queue. The rules
+are in docs/reference/queues.md.
+
+Usage is updated from the log of changed jobs, so it includes a session's tentative placements and evictions. The update
+happens only when the usage is read, so a cluster without caps does no work here.
 """
 
 from itertools import islice
@@ -48,7 +51,10 @@ class JobState(Protocol):
 
 
 class User(NamedTuple):
-    """A user's name, or else the namespace whose jobs name none."""
+    """The user against whose caps a job counts.
+
+    All jobs of a namespace that name no user count as one user. Such a `User` has a `namespace` and an empty `name`.
+    """
 
     name: str
     namespace: str
@@ -59,7 +65,11 @@ class User(NamedTuple):
 
 
 class _Rule(NamedTuple):
-    """What one queue allows each user, by column, and the rows of the queues in which that applies, by name."""
+    """The per-user cap that the queue named `queue` sets.
+
+    - `most`: what each user may hold, by resource column.
+    - `members`: the rows of this queue and its descendants, by queue name.
+    """
 
     queue: str
     most: list[float]
@@ -101,9 +111,10 @@ class UserCap(Capability):
     def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
         """Return, by column, how much of this cap must be unused to allow a pod.
 
-        If the pod's request has no resource names, its amounts are ignored. Such a request comes from `ask_with`, and
-        may include the reservations of other users.
+        That is the pod's request, plus one job if the pod would be its job's first running pod. A request that a caller
+        has substituted with `ask_with` is ignored, because it may include the reservations of other users.
         """
+        # A substituted request has no resource names.
         items = task.request.items if task.request.by_name else ()
         wanted = {column: amount for column, amount in items if self.most[column] < inf}
         return wanted if task.job is None else wanted | self.per_job(task.job)
@@ -148,8 +159,8 @@ class _Counted(NamedTuple):
 class UserCaps:
     """The per-user caps of all queues, with each user's usage. `columns` has the resources that any cap limits.
 
-    Usage is cached by capping queue and user, for as long as the user has a job there. An entry is updated from
-    `job_log`, and all are dropped when a cap changes.
+    A `UserCap` is cached for each queue that sets caps and each user who has a job in or below that queue. Its usage is
+    updated from `job_log`. All entries are dropped when a cap changes.
     """
 
     def __init__(self, state: JobState) -> None:
@@ -181,7 +192,7 @@ class UserCaps:
         return True
 
     def over(self, job: Job) -> list[UserCap]:
-        """Return the caps on a job's user, nearest first."""
+        """Return the caps on a job's user: the cap of the job's own queue first, then those of its ancestors."""
         if job.queue_name not in self._rules:
             return []
         self.follow()
@@ -189,7 +200,7 @@ class UserCaps:
         return [] if counted is None else counted.caps
 
     def follow(self) -> None:
-        """Count the jobs that have changed since the last call."""
+        """Update each user's usage from the jobs that have changed since the last call."""
         changed = self._cursor.take(self._state.job_log)
         if changed is None:
             changed = [*self._counted, *self._state.attached.values()]
@@ -250,7 +261,7 @@ def _count(job: Job, counted: _Counted, sign: int) -> None:
 def capped_user(job: Job) -> User:
     """Return the user against whose caps a job counts.
 
-    For a JupyterHub server this is the hub's user, as in the history.
+    For a JupyterHub server, this is the person who is logged in to the hub. The job history names the same user.
     """
     name = user_of(job)
     for task in () if name else islice(job.tasks.values(), 1):

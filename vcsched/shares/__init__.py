@@ -1,1 +1,1 @@
-"""The parts that the plugins which divide the cluster have in common: usable capacity, guarantees and reclaim."""
+"""Code that `proportion`, `capacity` and `drf` have in common: usable capacity, guarantees and reclaim rules."""

@@ -1,7 +1,7 @@
-"""Tracks the admitted jobs whose minimum resources are reserved, so that other jobs cannot be admitted on them.
+"""Tracks the admitted jobs whose `minResources` are reserved, which means that they count against later admissions.
 
-A job is passed over, and its minimum is no longer reserved, if its pods are not created in time or it has a long
-back-off. This applies to every plugin that counts admitted minima, whichever of them are configured.
+A job is *passed over* if its pods are not created in time, or if it has a long back-off. It then stays admitted, but
+its `minResources` are no longer reserved. All plugins that vote on admission follow this rule.
 """
 
 from functools import partial
@@ -21,18 +21,21 @@ _LONG_PAUSE_S: Final = 60.0  # the longest back-off after refused binds
 
 
 class _Expected(NamedTuple):
-    """The deadline for a job's missing pods. `uid` distinguishes the job from a later one with the same name."""
+    """The steady time `until` by which an admitted job's missing pods must be created.
+
+    `uid` distinguishes the job from a later job with the same name.
+    """
 
     uid: str
     until: float
 
 
 class AdmittedJobs:
-    """Tracks the admitted jobs whose minimum resources are reserved.
+    """Tracks the admitted jobs whose `minResources` are reserved, and so count against later admissions.
 
-    - `holding`: these jobs by key, as of the last session. They are in phase Inqueue, have not started, and are not
-      passed over.
-    - `pods_within_s`: how long the scheduler waits for a job's missing pods.
+    - `holding`: these jobs by key, as of the last session. They are in phase Inqueue and have not started. Jobs that
+      have lost their reserved amounts through `Session.pass_over` are left out.
+    - `pods_within_s`: how long the scheduler waits for a job's missing pods to be created.
     """
 
     def __init__(self) -> None:
@@ -41,7 +44,10 @@ class AdmittedJobs:
         self._expected: dict[str, _Expected] = {}  # by job key, the earliest first
 
     def update(self, ssn: Session) -> None:
-        """Update `holding` when a session closes. Pass over jobs with overdue pods or a long back-off."""
+        """Update `holding` when a session closes.
+
+        Stop reserving the `minResources` of each job whose pods are overdue, or that has a long back-off.
+        """
         expected = self._expected
         for key in ssn.cluster_state.departed:
             self.holding.pop(key, None)
@@ -71,13 +77,13 @@ class AdmittedJobs:
         ssn.part(Withheld).report(partial(self._holds, ssn.now - ssn.steady))
 
     def needing_quota(self, ssn: Session) -> list[Job]:
-        """Return the admitted jobs that will still need quota for pods.
+        """Return the admitted jobs whose future pods will need ResourceQuota.
 
         There are two kinds:
 
-        - Jobs whose minimum is reserved.
-        - Admitted deferred Jobs whose pods are not overdue. Such a Job reserves nothing in its queue until the
-          controllers resume it.
+        - Jobs whose `minResources` are reserved.
+        - Suspended Jobs that the controllers are about to resume, unless their pods are overdue. Such a Job reserves
+          nothing in its queue until it is resumed.
         """
         jobs = [ssn.jobs[key] for key in {**self.holding, **ssn.touched, **self._expected} if key in ssn.jobs]
         return ssn.cluster.object_faults.select(
@@ -112,9 +118,10 @@ def lacks_pods(job: Job) -> bool:
 
 
 def copies_of_minimum(ssn: Session, job: Job) -> int:
-    """Return how many times a job needs its `minResources`.
+    """Return the factor by which to multiply a job's `minResources` to get what its whole gang needs.
 
-    The PodGroup of a deferred Job may describe only one pod.
+    The factor is usually 1. But while a Job is suspended and waits to be resumed, its PodGroup may describe only one
+    pod. If all pods of that Job form a gang, the factor is their number.
     """
     owner = owner_of(ssn.cluster_state, job) if awaits_resume(job) and job.min_available == 1 else None
     return owner.size if owner and owner.summary and owner.summary.is_whole_gang else 1

@@ -19,10 +19,10 @@ def borrows(ssn: Session, job: Job) -> bool:
 
 
 def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bool = False) -> bool:
-    """Return whether a queue stays within its own share of the main resource if it gets `wanted`.
+    """Return whether a queue would stay within its own share if it also held `wanted`.
 
-    The own share is what it would deserve if all queues were busy. `are_held` means that its usage already includes
-    `wanted`. The result is True if there are no shares.
+    Only the main resource of `wanted` is checked (see `main_resource`). Set `are_held` if the queue's usage includes
+    `wanted` already. The result is True if no plugin computes shares.
     """
     if not ssn.queue_shares.exist:
         return True
@@ -35,12 +35,15 @@ def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bo
 
 
 def heeds_groups(ssn: Session) -> bool:
-    """Return whether the configured reclaim spares a PodGroup that is not preemptable."""
+    """Return whether reclaim, as it is configured, spares the pods of a PodGroup that is marked as not preemptable."""
     conf = ssn.configuration
     return "gangreclaim" in conf.actions or conf.arguments_of("reclaim").bool("wholeGangs", False)
 
 
 def end_turn(ssn: Session, borrower: Queue) -> None:
-    """Move a queue that has just borrowed, and its ancestors, behind the queues that otherwise rank equal to them."""
+    """Record that a queue has just borrowed, so that queues take turns at borrowing.
+
+    The queue and each of its ancestors then come last among the queues with which they tie in the queue order.
+    """
     for queue in with_named_parents(borrower, ssn.queues):
         queue.borrowed_at = ssn.cluster_state.changes

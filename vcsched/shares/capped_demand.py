@@ -18,7 +18,11 @@ if TYPE_CHECKING:
 
 
 class _Kind(NamedTuple):
-    """A class of pending jobs with equal limits, queue row and priority. `needs` is what each needs next, by column."""
+    """The key of a group of similar pending jobs.
+
+    The jobs have the same narrow limits (such as per-user caps), queue `row` and priority. `needs` has the (column,
+    amount) pairs that each job needs to start, or for its next pod.
+    """
 
     limits: tuple[Capability, ...]
     row: int
@@ -27,7 +31,12 @@ class _Kind(NamedTuple):
 
 
 class _Sums:
-    """Sums over some jobs, by column: the requests of their pending pods, and the minima of the passed-over jobs."""
+    """Sums over a group of similar pending jobs. The arrays are by resource column.
+
+    - `jobs`: the number of jobs.
+    - `pending`: the requests of their pending pods.
+    - `passed_over`: the `minResources` of the jobs that were admitted, but that `allocate` could not start.
+    """
 
     def __init__(self, jobs: int, pending: FloatArray, passed_over: FloatArray) -> None:
         self.jobs, self.pending, self.passed_over = jobs, pending, passed_over
@@ -73,15 +82,16 @@ class CappedDemand:
                 self._recount(job)
         given: dict[tuple[Capability, int], float] = {}
         for kind, sums in self._of_kind.items():
-            part = _part_within(kind, sums, given)
+            part = _fraction_within_limits(kind, sums, given)
             if part < 1.0:
                 self.by_queue[kind.row] = np.floor((1.0 - part) * sums.pending) + self.by_queue.get(kind.row, 0.0)
             if any(amount > each.unused(column) for each in kind.limits for column, amount in kind.needs):
                 self._stopped.append(kind)
 
     def passed_over(self, priority: int, column: int) -> float:
-        """Return the summed minima of the passed-over jobs of at least `priority` that a per-user limit keeps from
-        starting.
+        """Return the summed `minResources` of the admitted jobs that a per-user cap keeps from starting, in one column.
+
+        A job counts if it has at least `priority`, and is in `ClusterState.passed_over` because it could not start.
         """
         sums = [self._of_kind[kind] for kind in self._stopped if kind.priority >= priority]
         return sum([float(each.passed_over[column]) for each in sums], 0.0)
@@ -101,10 +111,11 @@ class CappedDemand:
         self._of_kind.setdefault(kind, _Sums(0, zero, zero)).add(self._of_job[job][1], 1)
 
 
-def _part_within(kind: _Kind, sums: _Sums, given: dict[tuple[Capability, int], float]) -> float:
-    """Return the fraction of some equal jobs' pending requests that fits the jobs' limits.
+def _fraction_within_limits(kind: _Kind, sums: _Sums, given: dict[tuple[Capability, int], float]) -> float:
+    """Return the fraction of a group's pending requests that fits the group's narrow limits, such as per-user caps.
 
-    `given` has the amounts already handed out, by limit and column. The amounts that fit are added to `given`.
+    `kind` and `sums` describe the group of similar jobs. `given` has what earlier groups have taken, by limit and
+    column. This group's amounts are added to `given`.
     """
     part, asked = 1.0, {column: max(float(sums.pending[column]), amount * sums.jobs) for column, amount in kind.needs}
     for limit in kind.limits:

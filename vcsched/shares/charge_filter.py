@@ -1,7 +1,7 @@
 """Keeps a pod off the nodes on which its devices would take its queue over its limit.
 
-The queue's own check uses the least that a pending pod can be charged. The actual charge may depend on the node, for
-example if the pod asks for all devices of a node or a percentage of a card.
+A pod's device charge may depend on the node, for example if the pod asks for all devices of a node or a percentage of a
+card. The usual check of a queue's limit comes before a node is chosen, so it assumes the lowest possible charge.
 """
 
 from typing import TYPE_CHECKING, Any, Final

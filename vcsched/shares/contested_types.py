@@ -13,35 +13,46 @@ if TYPE_CHECKING:
 
 
 class ContestedTypes:
-    """Compares the device requests of reclaimers and victims. Caches each request's `main` amounts for one session."""
+    """The reclaim rules for pods that request GPUs or other devices, including the rules for GPU types.
+
+    An instance serves one session, and caches the result of `main` for each request.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self.columns, self._names, self._queues = ssn.type_columns, ssn.space.names, ssn.queue_table
         self._main: dict[Request, dict[int, float]] = {}
 
     def main(self, request: Request) -> dict[int, float]:
-        """Return the amounts of a request that decide reclaim: its GPUs, or else its other devices, or else all."""
+        """Return the amounts of a request by which reclaim compares a queue with its share, by column.
+
+        These are the request's GPUs. Without GPUs they are its other devices, and without devices all its resources.
+        """
         found = self._main.get(request)
         if found is None:
             found = self._main[request] = self.columns.main(total_of([request.as_pending()]))
         return found
 
     def common(self, reclaimer: Request, victim: Request) -> list[int]:
-        """Return the columns of the reclaimer's `main` devices that the victim holds too. If the victim holds another
-        GPU type, return the untyped column, such as `nvidia.com/gpu`, which matters under a limit that queues share."""
+        """Return the columns of the devices that the reclaimer needs (see `main`) and that the victim holds.
+
+        If the victim holds a different GPU type than the reclaimer needs, the result has the untyped column, such as
+        `nvidia.com/gpu`. Evicting such a victim can still help if both queues are under one limit on all GPUs.
+        """
         names = self._names
         found = [c if victim.get(names[c]) else self.columns.base_of(c) for c in self.main(reclaimer)]
         return [column for column in found if "/" in names[column] and victim.get(names[column])]
 
     def remaining(self, reclaimer: Task, victim: Request, headroom: Callable[[int], float]) -> list[int]:
-        """Return the columns of the victim's GPU types that the reclaimer may treat as if it had requested them by
-        name.
+        """Return the columns of the victim's GPU types that a reclaimer which accepts several types may insist on.
 
-        This concerns a reclaimer that accepts several GPU types. `headroom(column)` is how much more of a type the
-        reclaimer's queue may take.
+        Such a reclaimer is normally judged by its queue's share of all these types together. But it may reclaim one
+        specific type in two cases:
 
-        - If another accepted type has too little headroom for the reclaimer's gang, all the victim's types qualify.
-        - Otherwise a type qualifies only if the queue's guarantee of that type covers the gang.
+        - Its queue's limit on another accepted type leaves too little for its gang. All the victim's types then
+          qualify.
+        - Its queue's guarantee of the specific type covers its gang.
+
+        `headroom(column)` returns how much more of a GPU type the reclaimer's queue may take.
         """
         types, names = reclaimer.request.types, self._names
         if types is None:
@@ -61,31 +72,32 @@ class ContestedTypes:
     def gives_way(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
         """Return whether a victim may be reclaimed because its queue exceeds its share of the GPUs in `column`.
 
-        `is_over(column)` says whether the victim's queue exceeds a share. The victim may accept fewer GPU types than
-        `column` covers. Its queue must then also exceed its share of these fewer types. Otherwise the victim would
-        reclaim the GPUs back.
+        `is_over(column)` returns whether the victim's queue exceeds its share in a column.
+
+        If the victim accepts only some of the GPU types in `column`, its queue must exceed its share of those types
+        too. For example, an H100-only pod is spared while its queue has too many GPUs in total, but not too many H100s.
+        Once evicted, that pod would be entitled to reclaim an H100 again.
         """
         columns, base = self.columns, self.columns.base_of(column)
         own = [each for each in self.main(victim) if columns.base_of(each) == base]
         return is_over(column) and all(columns.members(column) <= columns.members(c) or is_over(c) for c in own)
 
     def has_own_type(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
-        """Return whether the victim holds a GPU type that its queue does not borrow, while the queue borrows another
-        type.
+        """Return whether the victim's GPUs are within its queue's share, while the queue borrows GPUs of another type.
 
-        Only the types that `column` covers count. `is_over(column)` says whether the victim's queue exceeds its share
-        of a type.
+        Only the GPU types that `column` covers count. `is_over(column)` returns whether the victim's queue exceeds its
+        share of a type.
         """
         types = self.columns.members(column)
         held = [each for each in types if victim.get(self._names[each])]
         return bool(held) and not any(map(is_over, held)) and any(map(is_over, types))
 
     def wins(self, reclaimer: Task, victim: Request, column: int, owed: float, is_over: Callable[[int], bool]) -> bool:
-        """Return whether a reclaimer may evict a victim for the GPU type in `column`.
+        """Return whether a reclaimer may evict a victim to get the GPU type in `column`.
 
         Two conditions must hold:
 
-        - `gives_way` allows the eviction.
+        - The victim's queue exceeds its share of that type. `gives_way` decides this, using `is_over`.
         - The reclaimer's gang needs at most `owed`, the amount that the reclaimer's queue may still reclaim.
         """
         if not self.gives_way(victim, column, is_over):

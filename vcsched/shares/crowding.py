@@ -1,10 +1,13 @@
 """Finds the queues that hold too much of the CPUs or memory in a node pool that a reclaimer needs.
 
-Cluster-wide shares miss this case while other nodes have free CPUs. A *pool* is the nodes of one GPU type, or the nodes
-that a job without devices selects. The queues that use a pool divide it by weight, which gives each queue its *part*.
+For example, one queue's CPU-only pods may fill the GPU nodes, so that another queue cannot use the idle GPUs.
+Cluster-wide shares do not notice this as long as other nodes have free CPUs.
 
-A reclaimer's queue must stay within its part of both CPUs and memory. Otherwise the same rule could later evict the
-reclaimer.
+A *pool* is the nodes of one GPU type, or the nodes that a job without devices selects. The queues that use a pool
+divide its CPUs and memory by weight, which gives each queue its *pool share*.
+
+A reclaimer's queue must stay within its pool share of both CPUs and memory. Otherwise the same rule could later evict
+the reclaimer.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -33,7 +36,11 @@ _MAX_AGE_S: Final = 60.0  # of a `_Pool`, because `room_log` does not show that 
 
 
 class _Pool:
-    """The CPUs and memory of a pool of `nodes`, and how much of them each queue holds. Pods are read on demand."""
+    """The total CPUs and memory of a set of nodes, and how much of them each queue holds.
+
+    `nodes` is a mask by node row. `gpu_type` is the column of the nodes' GPU type, or None for nodes that a job
+    selects. The usage is brought up to date when it is read.
+    """
 
     def __init__(self, ssn: Session, nodes: BoolArray, gpu_type: int | None) -> None:
         self.nodes, self.gpu_type = nodes, gpu_type
@@ -43,7 +50,10 @@ class _Pool:
         self._position: int | None = None
 
     def excess(self, ssn: Session, weights: FloatArray, home: Queue, wanted: dict[int, float]) -> FloatArray:
-        """Return each queue's usage minus its part of the pool, by resource and row, if `home` also got `wanted`."""
+        """Return how far each queue is above its share of this pool's CPUs and memory, by resource and queue row.
+
+        The queues that use the pool share it by `weights`. The queue `home` is assumed to hold `wanted` too.
+        """
         self._update(ssn)
         held = self._held[:, :_NO_QUEUE].copy()
         held[:, home.row] += [wanted.get(each, 0.0) for each in _RESOURCES]
@@ -75,9 +85,12 @@ class _Pool:
 
 
 class Crowding:
-    """Finds the queues that hold more than their part of a node pool's CPUs or memory. It reads pods only if a
-    reclaimer finds idle GPUs on nodes that lack CPUs or memory, or selects full nodes. Pools are cached by GPU type or
-    node mask, until a node or queue changes and for at most `_MAX_AGE_S`."""
+    """Finds the queues that hold more than their weighted share of a node pool's CPUs or memory.
+
+    Pods are read only when a reclaimer finds idle GPUs on nodes that lack CPUs or memory, or selects nodes that are
+    full. Pools are cached by GPU type or node mask. The cache is emptied when a node or queue changes, and after
+    `_MAX_AGE_S`.
+    """
 
     _ssn: Session
     _weights: Callable[[int | None], FloatArray]
@@ -91,7 +104,11 @@ class Crowding:
         self._concerned: dict[Job, bool] = {}
 
     def begin(self, ssn: Session, weights: Callable[[int | None], FloatArray]) -> None:
-        """Start a session. `weights(gpu_type)` returns queue weights by row; it gets None for any other pool."""
+        """Start a session.
+
+        `weights(gpu_type)` returns the weights by which queues share a node pool, by queue row. Its argument is the
+        column of the pool's GPU type, or None for a pool of nodes that a job selects.
+        """
         state, compat = ssn.cluster_state, ssn.compat
         self._ssn, self._weights, self._short, self._concerned = ssn, weights, {}, {}
         follows_volcano = compat.shares_are_limits or compat.shares_count_all or not ssn.eviction_policy.protects
@@ -101,9 +118,9 @@ class Crowding:
             self._pools, self._version, self._until = {}, version, ssn.steady + _MAX_AGE_S
 
     def crowded(self, reclaimer: Task) -> list[tuple[Queue, set[int]]]:
-        """Return the queues that hold more than their part of the pool CPUs or memory that a reclaimer lacks.
+        """Return the queues that crowd a reclaimer out of a node pool, by holding too much of its CPUs or memory.
 
-        Each comes with the rows of the nodes on which the reclaimer may evict its pods.
+        Each queue comes with the rows of the nodes on which the reclaimer may evict that queue's pods.
         """
         found: list[tuple[Queue, set[int]]] = []
         for pool, column, is_short in self._shortages(reclaimer):
@@ -114,7 +131,10 @@ class Crowding:
         return found
 
     def concerns(self, job: Job) -> bool:
-        """Return whether any pod of a job lacks CPUs or memory in a pool. The answer is cached for the session."""
+        """Return whether any pod of a job is short of CPUs or memory on the GPU nodes or selected nodes that it needs.
+
+        The answer is cached for the session.
+        """
         if job not in self._concerned:
             self._concerned[job] = any(self._shortages(task) for task in job.tasks.values())
         return self._concerned[job]
@@ -122,8 +142,8 @@ class Crowding:
     def gives_way(self, reclaimer: Task, victim: Task, earlier: Sequence[Task]) -> bool:
         """Return whether `victim` may be evicted because its queue holds too much of a node pool's CPUs or memory.
 
-        Only a resource that the reclaimer lacks on the victim's node counts. The victim's queue must exceed its part of
-        the pool even after losing the `earlier` victims.
+        Only a resource that the reclaimer lacks on the victim's node counts. `earlier` has the victims that were chosen
+        before. The victim's queue must exceed its share of the pool even without them.
         """
         queue, node = _queue_of(victim), victim.node
         if queue is None or node is None:
@@ -133,15 +153,17 @@ class Crowding:
                 excess = self._claimable(reclaimer, still_needed(reclaimer), pool)
                 if excess is None or excess[column, queue.row] <= _held_by(earlier, queue, pool, column):
                     continue
-                if pool.gpu_type is not None or not self._has_own_claim(reclaimer, victim, earlier, pool, column):
+                if pool.gpu_type is not None or not self._could_reclaim_back(reclaimer, victim, earlier, pool, column):
                     return self._keeps_guarantee(queue, victim, earlier)
         return False
 
     def in_place_of(self, reclaimer: Task, home: Queue, victim: Task) -> tuple[Request, list[float]]:
-        """Return the reclaimer's request on the victim's node, and what `home` will hold once the reclaimer's gang
-        starts.
+        """Predict the state after the reclaimer has replaced `victim`, to check whether the victim could reclaim back.
 
-        `home` is the reclaimer's queue.
+        Return two things:
+
+        - the reclaimer's request, with the GPU type of the victim's node;
+        - what the reclaimer's queue, `home`, will hold once the reclaimer's gang has started, by column.
         """
         types, needed, request = self._ssn.cluster_state.gpu_types, still_needed(reclaimer), reclaimer.request
         if request.types is not None:
@@ -151,14 +173,16 @@ class Crowding:
             held[column] += needed.get(types.columns.base_of(column), 0.0)
         return request, held
 
-    def _has_own_claim(self, reclaimer: Task, victim: Task, earlier: Sequence[Task], pool: _Pool, column: int) -> bool:
-        """Return whether the victim could later reclaim its resources back from the reclaimer.
+    def _could_reclaim_back(
+        self, reclaimer: Task, victim: Task, earlier: Sequence[Task], pool: _Pool, column: int
+    ) -> bool:
+        """Return whether the victim, once evicted from the node pool `pool`, could in turn reclaim from the reclaimer.
 
-        That is so if the victim's job has devices. It is also so if all of these hold:
+        That is assumed if the victim's job has devices. It is also so if all of these hold:
 
-        - The victim is confined to another pool.
-        - That other pool lacks some nodes of `pool`.
-        - The victim's queue is within its part of that other pool.
+        - The victim is confined to a second pool.
+        - Some nodes of `pool` are not in the second pool.
+        - The victim's queue is within its share of the second pool, in the resource `column`.
         """
         home, queue = _queue_of(reclaimer), _queue_of(victim)
         if home is None or queue is None or victim.job is None or has_devices(self._ssn, victim.job):
@@ -175,7 +199,11 @@ class Crowding:
         return all(cells.charged[c][row] - amount >= cells.guarantee[c][row] for c, amount in lost.items())
 
     def _claimable(self, reclaimer: Task, wanted: dict[int, float], pool: _Pool) -> FloatArray | None:
-        """Return the excess of all queues in a pool; None if the reclaimer's queue would exceed its own part."""
+        """Return how far each queue is above its share of a node pool's CPUs and memory, by resource and queue row.
+
+        The reclaimer's queue is assumed to hold `wanted` too. If it would then exceed its own share of the pool, it may
+        not reclaim there, and the result is None.
+        """
         if (home := _queue_of(reclaimer)) is None:
             return None
         excess = pool.excess(self._ssn, self._weights(pool.gpu_type), home, wanted)
@@ -184,8 +212,11 @@ class Crowding:
     # ------------------------------------------------------------------ the pools of a pod
 
     def _shortages(self, task: Task) -> list[tuple[_Pool, int, BoolArray]]:
-        """Return (pool, resource column, mask of nodes) for each shortage of CPUs or memory that affects a task. The
-        answer is cached for the session, so that it does not change in the middle of a dry run."""
+        """Find the node pools that a task needs, and in which some nodes lack the CPUs or memory for the task.
+
+        Return a list of (pool, column of the lacking resource, mask of the nodes that lack it). The answer is cached
+        for the session, so that it does not change in the middle of a dry run.
+        """
         if not self.is_on or (job := task.job) is None:
             return []
         request, selected, table = task.request.as_pending(), self._selected_by(task), self._ssn.node_table
@@ -203,8 +234,11 @@ class Crowding:
         return self._short[key]
 
     def _idle_gpus(self, request: Request) -> list[tuple[_Pool, FloatArray]]:
-        """Return the pool of each GPU type that has enough free GPUs for a request, together with each node's free GPUs
-        divided by the number requested."""
+        """Return a pair for each GPU type that a request accepts, and of which the cluster has enough free GPUs.
+
+        The pair has the pool of that type's nodes, and for each node the number of such pods that its free GPUs could
+        serve. That number may be a fraction.
+        """
         ssn, table, asked, found = self._ssn, self._ssn.node_table, dict(request.items), []
         for gpu_type in request.types.scope if request.types is not None else ():
             free, gpus = table.future[gpu_type, : table.n], asked.get(ssn.type_columns.base_of(gpu_type), 0.0)
@@ -234,12 +268,15 @@ def has_devices(ssn: Session, job: Job) -> bool:
 
 
 def may_have_pool(task: Task) -> bool:
-    """Return whether a pod requests typed GPUs or selects nodes. Otherwise no queue can crowd it out of a pool."""
+    """Return whether a pod depends on a pool of nodes, because it requests typed GPUs or selects nodes by label."""
     return task.request.types is not None or _selects_nodes(task)
 
 
 def _selects_nodes(task: Task) -> bool:
-    """Return whether a pod selects a node pool. Naming nodes does not count, or users could pick their victims."""
+    """Return whether a pod without typed GPUs selects a pool of nodes, by a node selector or node affinity.
+
+    Selecting nodes by name does not count. Otherwise a user could choose which pods to evict by naming their node.
+    """
     if task.request.types is not None or not (rule := rule_of(task.form)).restricts or rule.pinned is not None:
         return False
     required = [*rule.selector, *[part for term in rule.terms or () for part in term.labels]]

@@ -1,7 +1,7 @@
-"""Keeps enough of a queue's limit unused for resources whose cost the queue splits with other queues.
+"""Keeps a queue within its limit when it splits the charge for a resource with other queues.
 
-An example is a claim that pods of several queues share. If the other queues' pods end first, this queue is charged for
-the whole claim, and must still be within its limit.
+An example is a ResourceClaim that pods of several queues use. If the other queues' pods end first, this queue is
+charged for the whole claim. So the amount that the other queues pay now must stay unused in this queue's limit.
 """
 
 from typing import TYPE_CHECKING
@@ -21,8 +21,14 @@ if TYPE_CHECKING:
 def excess_by_divided_charges(
     ssn: Session, task: Task, owner: str, is_inside: Callable[[str], bool], held: Cells, limit: Cells
 ) -> Why | None:
-    """Return why a pending pod would exceed the limit of queue `owner` if that queue paid its shared charges in full,
-    or None. `is_inside(queue_name)` says whether a queue counts against the limit."""
+    """Return why a pending pod does not fit the limit of queue `owner` once shared claims count in full, or None.
+
+    Queues split the charge for a claim that their pods share. A queue is charged for all of it if the other queues'
+    pods end first.
+
+    `is_inside(queue_name)` returns whether a queue's pods count against the limit. `held` and `limit` are by resource
+    column and queue row.
+    """
     row = ssn.queues[owner].row
     for column, amount in task.request.items:
         most, name = limit[column][row], ssn.space.names[column]
@@ -35,10 +41,10 @@ def excess_by_divided_charges(
 
 
 def _paid_by_others(ssn: Session, task: Task, name: str, is_inside: Callable[[str], bool]) -> float:
-    """Return how much of the resource `name` other queues pay for charges that they share with queues under a limit.
+    """Return how much of the resource `name` other queues pay for claims that they share with a limited queue.
 
-    `is_inside(queue_name)` says whether a queue is under the limit. A charge that `task` would join is left out,
-    because the task's own request includes that charge.
+    `is_inside(queue_name)` returns whether a queue is one of those under the limit. A claim that `task` uses is left
+    out, because the task's own request includes that charge.
     """
     jobs, rest = ssn.cluster_state.jobs, 0.0
     for charge in ssn.cluster_state.held.divided.values():

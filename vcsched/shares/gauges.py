@@ -1,7 +1,7 @@
 """The Prometheus gauges of queues (spec 05 §18).
 
 Each plugin that divides the cluster among queues keeps one `QueueGauges`. A session only hands over copies of its sums
-and limits. The gauges are computed from them at the next scrape, in the HTTP thread, and only changed series are set.
+and limits. The HTTP thread computes the gauges from these copies at the next scrape, and sets the series that changed.
 """
 
 from collections.abc import Callable, Mapping
@@ -21,10 +21,11 @@ if TYPE_CHECKING:
 
 
 class QueueNumbers(NamedTuple):
-    """The values of all queue gauges, by queue row.
+    """The values of all queue gauges.
 
-    The arrays in `families` are indexed by resource column and row. `overused` has, by name, the queues that a session
-    has checked.
+    - `families`: the amounts of each metric family, by resource column and queue row.
+    - `share`, `weight`: one value for each queue row.
+    - `overused`: whether a queue is overused, by queue name. A queue that no session has checked is left out.
     """
 
     families: Mapping[QueueFamily, FloatArray]
@@ -75,7 +76,10 @@ class QueueGauges:
                 self._overused[name] = is_overused
 
     def _changed(self, what: str, now: FloatArray, fresh: set[int]) -> list[int]:
-        """Return the rows of the queues that are new (`fresh`), or whose values in `now` have changed."""
+        """Return the rows of the queues for which the gauge `what` must be set, and remember its current values, `now`.
+
+        These are the queues whose values have changed, and the new queues, whose rows are in `fresh`.
+        """
         before = self._shown.get(what)
         self._shown[what] = now
         if before is None or before.shape != now.shape:
@@ -84,7 +88,10 @@ class QueueGauges:
 
 
 def _parts(resources: list[str], amounts: FloatArray) -> tuple[float, float, Amounts]:
-    """Split amounts into cpu, memory, and the other resources that are neither 0 nor unlimited, in metric units."""
+    """Split a queue's amounts into (cpu, memory, other resources by name), in the units of the metrics.
+
+    Other resources are left out if their amount is 0 or unlimited.
+    """
     listed = amounts.tolist()
     scalars = {
         name: amount * scale(name)

@@ -1,8 +1,11 @@
-"""Keeps unused guarantees free. Each queue's own limit excludes them, but several queues together could take them.
+"""Keeps the unused guarantees of queues free.
 
-The rule is a limit that all queues share. A queue below its share therefore reclaims from the borrowers, and does not
-take the idle resources of a guarantee. If borrowers already hold part of a guarantee, a job that evicts need not free
-that part: the guaranteed queue reclaims it when it has a job.
+Each queue's own limit excludes the guarantees of other queues. But several queues together could still take these
+resources, each within its own limit. So this module adds one limit on all queues together. A queue that is below its
+share then reclaims from borrowers, instead of taking the idle resources of another queue's guarantee.
+
+Borrowers may hold some guaranteed resources already. A job that evicts pods only has to free what it needs itself, and
+need not restore the guarantee. The queue with the guarantee reclaims those resources when it has a job.
 """
 
 from functools import partial
@@ -46,8 +49,8 @@ class _Usage(NamedTuple):
 class Guarantees:
     """Computes how much a queue may take without using the unused guarantees of other queues.
 
-    The object outlives sessions, because its retry hints do. `columns` has the resources with a guarantee; if it is
-    empty, no check is needed.
+    One instance serves all sessions, because its retry hints call it in later sessions. `columns` has the resources in
+    which some queue has a guarantee. If it is empty, no check is needed.
     """
 
     _ssn: Session
@@ -73,15 +76,18 @@ class Guarantees:
     def set_tree(
         self, levels: Sequence[tuple[IntArray, IntArray]], paths: Mapping[str, tuple[int, ...]], most: FloatArray
     ) -> None:
-        """Set the queue hierarchy, so that guarantees are also kept free within each ancestor's limit. `levels` has
-        (rows, parent rows), top first; `paths` the rows from the root to each queue; `most` the limits by resource and
-        row."""
+        """Set the queue hierarchy, so that guarantees are also kept free within the limit of each ancestor.
+
+        - `levels`: for each level of the tree, from the top, the rows of its queues and the rows of their parents.
+        - `paths`: for each queue name, the rows from the root down to that queue.
+        - `most`: the limits, by resource and queue row.
+        """
         self._levels, self._paths, self._most = levels, paths, most
 
     def begin(self, plugin: Plugin, ssn: Session) -> None:
-        """Start a session, and compute the cluster's total.
+        """Start a session, and compute the total resources from which the guarantees are kept free.
 
-        That includes dedicated nodes, because a guarantee may be meant for use there.
+        The total includes nodes that are tainted for some workload, because a guarantee may be meant for use there.
         """
         self._ssn, self._reserved, self._usages = ssn, ReservedIdle(ssn), {}
         if self.columns:
@@ -90,7 +96,10 @@ class Guarantees:
             self._total = ssn.part(Autoscaler).unbounded(total, but=ssn.part(Autoscaler).exhausted).tolist()
 
     def set_preemptor(self, job: Job | None) -> None:
-        """Record how much of the guarantees is lent out when a job starts its victim search. None ends the search."""
+        """Note that `job` begins to search for victims, or that the search has ended if `job` is None.
+
+        This records how much of the guarantees other queues have borrowed already. The job need not free that amount.
+        """
         self._preemptor, self._lent = job, {}
         if job is not None and job.queue is not None:
             self._held = self._ssn.queue_table.charged[:, job.queue.row].tolist()
@@ -98,10 +107,10 @@ class Guarantees:
                 self._lent[column] = [max(0.0, -margin) for margin in self._margins(job.queue, column, _rank(job))]
 
     def is_exchange(self, queue: Queue, task: Task, limit: Cells) -> bool:
-        """Return whether a preempting or nominated task takes only what its victims held.
+        """Return whether a preempting or nominated task only replaces its victims, without raising its queue's usage.
 
-        Such a task may start even if its queue is above `limit`, the amount that the guarantees of other queues leave.
-        The caller checks capabilities.
+        Such a task may start even if its queue is above `limit`, which is what the guarantees of other queues leave to
+        each queue. The caller must still check the queue's capabilities.
         """
         if not self.columns or not (task.job is self._preemptor or nominated_node_name(task)):
             return False
@@ -118,10 +127,11 @@ class Guarantees:
 
         The list is always empty in these cases:
 
-        - The task's gang is partially bound, and so may be completed.
-        - The task is nominated, and so takes what was freed for it.
-        - The check runs in a trial, which may assume that only some pods end.
-        - The task can never start. Its reason for waiting then comes from the nodes, and autoscalers see the task.
+        - The task's gang is partially bound. It may always be completed.
+        - The task is nominated. It takes only what was freed for it.
+        - The check is part of a dry run that removes only some of the pods that are expected to end.
+        - The task can never start. Letting it pass means that the nodes refuse it instead, which gives the user the
+          real reason and lets autoscalers see the task.
         """
         job, ssn = task.job, self._ssn
         if not self.columns or job is None or ssn.open_trials or ssn.usable.is_unmet(queue, task):
@@ -132,7 +142,10 @@ class Guarantees:
         return [(c, n) for c, n in task.request.items if n > 0 and n > self._left(queue, c, _rank(job), evicts=evicts)]
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """Return a retry hint that is met when enough is free for a task; None if no guarantee refuses the task."""
+        """Return a retry hint for a task that would take other queues' unused guarantees, or None for any other task.
+
+        The hint is met when enough resources are free in addition to the guarantees.
+        """
         short = self.short(queue, task)
         if not short or task.job is None:
             return None
@@ -140,12 +153,15 @@ class Guarantees:
         return RetryHint(partial(self._left, queue, column, rank), amount, ("guarantees", queue, column, rank))
 
     def under_limit(self, queue: Queue, task: Task) -> Limit | None:
-        """Return the limit on all queues together if unused guarantees refuse a task, otherwise None."""
+        """Return a `Limit` that spans all queues if a task would take other queues' unused guarantees, otherwise None.
+
+        The limit tells reclaim that evicting a pod of any queue can help the task.
+        """
         short = self.short(queue, task)
         return Limit(list(self._ssn.queues.values()), {column for column, _ in short}) if short else None
 
     def why(self, queue: Queue, job: Job) -> Why | None:
-        """Explain a refusal because a job needs other queues' unused guarantees; return None if it needs none."""
+        """Explain that a job waits because it would take other queues' unused guarantees; None if it would not."""
         ssn, needs, found = self._ssn, needs_of(job), []
         for column in self.columns:
             name, held = ssn.space.names[column], ssn.queue_table.cells.charged[column][queue.row]
@@ -161,7 +177,12 @@ class Guarantees:
         return guaranteed_away(queue.name, excess, needs, owners, besides)
 
     def _left(self, queue: Queue, column: int, rank: float, *, evicts: bool = False) -> float:
-        """Return how much more of a resource a queue may take; infinity if no other queue has unused guarantees."""
+        """Return how much more of a resource a queue may take without using other queues' unused guarantees.
+
+        The result is infinity if there are no such guarantees. Idle resources that are reserved for jobs with a
+        priority of at least `rank` are not available. Set `evicts` for the job that is searching for victims, which
+        need not restore guarantees that are lent out.
+        """
         if column not in self.columns:
             return inf
         (_, _, unused, _, unused_count), path = self._usage(column), self._path(queue)
@@ -176,13 +197,21 @@ class Guarantees:
         return max(left, 0.0) + float(unused[queue.row])
 
     def _margins(self, queue: Queue, column: int, rank: float) -> list[float]:
-        """Return what is neither held nor guaranteed: in the cluster, and within the limit of each ancestor."""
+        """Return how much of a resource is neither held by a queue nor guaranteed to one.
+
+        The first item is for the whole cluster. It also excludes idle resources that are reserved for other queues'
+        jobs with a priority of at least `rank`. One item follows for the limit of each ancestor of `queue`, from the
+        root down.
+        """
         usage = self._usage(column)
         within = [float(self._most[column, row] - usage.taken[row]) for row in self._path(queue)[:-1]]
         return [usage.left - self._reserved.against(queue, column, rank), *within]
 
     def _usage(self, column: int) -> _Usage:
-        """Return the usage of a resource. It is cached until a node's pods change or a session begins."""
+        """Return how much of a resource each queue holds, and how much of its guarantee is unused.
+
+        The result is cached until a node's pods change or a session begins.
+        """
         position = self._ssn.cluster_state.room_log.position
         if (known := self._usages.get(column)) is not None and known.position == position:
             return known
@@ -200,8 +229,8 @@ class Guarantees:
 
 
 def _rank(job: Job) -> float:
-    """Return the lowest priority of the reservations that count against a job.
+    """Return the lowest priority of the reservations whose idle resources are unavailable to `job`.
 
-    The result is infinity for a job that has a reservation itself, so that no reservation counts.
+    That is the job's own priority. For a job that has a reservation itself it is infinity, so no reservation counts.
     """
     return inf if job.reserved is not None else float(job.priority)

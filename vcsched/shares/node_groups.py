@@ -1,5 +1,8 @@
-"""Computes how the `nodegroup` plugin limits the demand of queues. It reads the configuration instead of asking that
-plugin, because the plugins that compute shares may open first."""
+"""Computes how much each queue can hold on the nodes to which the `nodegroup` plugin confines it.
+
+This module reads the configuration and does not call that plugin, because the plugins that compute shares may open
+before it.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -35,8 +38,11 @@ def allowed_groups(state: ClusterState, configuration: Configuration) -> dict[in
 
 
 def capacity_of_groups(state: ClusterState, allowed: dict[int, Groups]) -> FloatArray:
-    """Return, by resource and queue row, the most that queues could hold in their node groups, within their limits
-    there. It is infinite where the groups exclude nothing."""
+    """Return the most that each queue could hold in its `allowed` node groups, by resource and queue row.
+
+    A group adds its size, or the queue's limit in that group if the limit is lower. The result is infinity where a
+    queue could use all that the cluster has of a resource.
+    """
     sizes = _sizes(state)
     within = np.zeros((state.space.width, state.queue_table.n))
     for queue in state.queues.values():

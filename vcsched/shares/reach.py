@@ -47,10 +47,11 @@ def filters_of(configuration: Configuration) -> Filters:
 
 
 class Pool(NamedTuple):
-    """The properties by which `NodePools` groups nodes.
+    """The taints and health of a node. `NodePools` puts nodes with equal values into one pool.
 
-    The nodes take only pods that end before the unix time `closes`. `is_closed` is set if they are set aside or in
-    maintenance now.
+    - `closes`: the unix time at which a maintenance starts. The node takes only pods that end before then. It is -inf
+      for a node that is set aside.
+    - `is_closed`: whether the node is set aside or in maintenance now.
     """
 
     taints: tuple[Taint, ...] = ()
@@ -72,11 +73,13 @@ class ClosedNodes(NamedTuple):
 
 
 class FormReach(NamedTuple):
-    """Where pods of one form could run.
+    """The nodes on which pods of one form could run.
 
-    - `slots`: how many such pods fit on the `allowed` nodes if these nodes are empty.
-    - `pools`: the pools of tainted nodes that such a pod fits.
-    - `is_confined`: whether affinity or node groups exclude an untainted node.
+    - `slots`: how many such pods would fit the `allowed` nodes if these nodes were empty.
+    - `pools`: the indexes of the pools of tainted nodes that could take such a pod.
+    - `is_confined`: whether affinity or node groups exclude some untainted node.
+    - `allowed`: a mask of the nodes that taints, affinity, node groups and health allow.
+    - `closed`: the nodes that are excluded only because of their health, if there are any.
     """
 
     slots: int
@@ -87,9 +90,9 @@ class FormReach(NamedTuple):
 
 
 class NodePools:
-    """A snapshot of the nodes, grouped into pools of equal taints.
+    """A snapshot of the nodes, grouped into pools of nodes that have the same taints.
 
-    A cordon, a maintenance and being set aside each count as a taint.
+    A node also counts as tainted if it is cordoned, due for maintenance, or set aside.
 
     - `tainted`: the rows of the tainted nodes.
     - `pool_of`: the pool of each tainted node.
@@ -97,7 +100,7 @@ class NodePools:
       for nodes that are only dedicated to some workload.
     - `in_service`: a mask of the rows that are not out of service.
 
-    In the methods, `runs_into` is the start of the latest maintenance that a pod would run into (see `Exposure`).
+    In the methods, `runs_into` is the start of the latest maintenance that would interrupt the pod (see `Exposure`).
     """
 
     def __init__(self, cluster_state: ClusterState, filters: Filters) -> None:
@@ -157,7 +160,11 @@ class NodePools:
         return selected
 
     def main_taint(self, form: Form, groups: Groups | None) -> Taint | None:
-        """Return the taint that denies a form the most pod slots, or None. The control-plane taint ranks last."""
+        """Return the untolerated taint that keeps the most pods of a form from running, or None if there is none.
+
+        Taints are compared by how many such pods their nodes could hold. The control-plane taint is returned only if no
+        other taint qualifies.
+        """
         rows = np.flatnonzero(self.selected(form, groups) & ~self._allowed_for(form, groups))
         slots = np.minimum(slots_in(self._cluster_state.nodes.alloc[:, rows], form.request.items), _MANY)
         lost: dict[Taint, float] = {}
@@ -167,7 +174,10 @@ class NodePools:
         return max(lost, key=lambda taint: (taint.key != TAINT_CONTROL_PLANE, lost[taint])) if lost else None
 
     def down(self, form: Form | None, groups: Groups | None) -> IntArray:
-        """Return the node rows that a form (None: any pod) cannot use only because they are cordoned or not ready."""
+        """Return the rows of the nodes that pods of `form` could use if the nodes were not cordoned or unready.
+
+        If `form` is None, answer for a pod without tolerations or node affinity.
+        """
         tolerations = () if form is None else form.spec.tolerations
         is_down = np.array([_only_outage_excludes(taints, tolerations) for taints in self._taints])
         rows: IntArray = self.tainted[is_down[self.pool_of]]

@@ -1,5 +1,8 @@
-"""The recent peak of each queue's requests. While its pods are being recreated a queue briefly requests less, and
-other queues must not evict for a share that they would lose again."""
+"""Remembers the recent peak of each queue's requests.
+
+While a queue's pods are being recreated, the queue briefly requests less, and the shares of other queues grow. These
+other queues must not evict pods to fill a share that will shrink again. So evictions are judged by the peaks.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -23,7 +26,10 @@ class RequestPeaks:
         self._lately: FloatArray = np.zeros((0, 0))
 
     def forget(self, jobs: list[Job], status: int = SUCCEEDED) -> None:
-        """Subtract the jobs' pods that have this status from the peaks, because they will not request again."""
+        """Lower the peaks by the requests of the pods of `jobs` that have `status`.
+
+        Call this for pods whose requests will not come back, such as pods that have succeeded.
+        """
         if not jobs:
             return
         gone = np.zeros_like(self._lately)

@@ -1,5 +1,9 @@
-"""Sums the idle resources on reserved nodes that the reserving jobs need. If these counted as a free guarantee, small
-jobs would fill all other nodes, and the guarantee would refuse the reserving jobs for ever."""
+"""Sums the resources that are idle on reserved nodes, and that the gangs with these reservations need.
+
+`Guarantees` must not treat these resources as the free capacity that covers an unused guarantee. If it did, small jobs
+could fill all other nodes. The reserved gang would then be refused for ever, because it would take the last free
+resources.
+"""
 
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -13,15 +17,21 @@ if TYPE_CHECKING:
 
 
 class ReservedIdle:
-    """The idle amounts on reserved nodes in one session, cached by resource column and job. An entry is invalidated
-    when one of the job's nodes is in `room_log`, its pods are placed, or its reservation ends."""
+    """The resources that are idle on reserved nodes and that the reserving jobs need, in one session.
+
+    The amounts are cached by resource column and job. An entry is recomputed when the free resources of one of the
+    job's nodes change, when the job's pods are placed, or when its reservation ends.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
         self._columns: dict[int, _Column] = {}
 
     def against(self, queue: Queue, column: int, rank: float) -> float:
-        """Return the idle amount reserved for the jobs of other queues whose priority is at least `rank`."""
+        """Return how much of a resource is idle on nodes that are reserved for the jobs of queues other than `queue`.
+
+        Only jobs with a priority of at least `rank` count.
+        """
         if column not in self._columns:
             self._columns[column] = _Column(self._ssn, column)
         return self._columns[column].against(queue, rank)

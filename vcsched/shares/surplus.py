@@ -1,5 +1,7 @@
-"""The reclaim rules of fair shares: a queue reclaims up to what it deserves, from queues that hold more than they
-deserve (spec 05 §7)."""
+"""The reclaim rules of fair shares (spec 05 §7).
+
+A queue may reclaim up to what it deserves, from queues that hold more than they deserve.
+"""
 
 from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING
@@ -18,15 +20,21 @@ if TYPE_CHECKING:
 
 
 class Surplus:
-    """Decides in one session which queues may reclaim and which pods they may evict.
+    """Decides in one session which queues may reclaim, and which pods they may evict.
 
-    - `terms`: for each resource, the charged and deserved amounts by queue row, and the tolerance.
-    - `lasting`: the amounts up to which a queue may reclaim.
-    - `most`: two limits on what a queue may hold: now, and once restarting pods are back.
-    - `asked_for`: if set, a pod is a victim only if its queue holds too much of a resource that the pod requests.
-    - `rivals`: if given, only devices decide for a job that requests devices.
-    - `contested`: the columns in which requests exceed capacity.
-    - `crowding`: also allows victims whose CPUs or memory keep the reclaimer out of a node pool.
+    Amounts are by resource column and queue row.
+
+    - `charged`: what each queue holds.
+    - `terms`: for each resource, a tuple of what the queues hold, what they deserve, and the rounding tolerance.
+    - `lasting`: the share up to which a queue may reclaim. It is lower than the current share while pods of other
+      queues are being recreated.
+    - `most`: the limits on what a queue may hold: first the current limit, then the limit once those pods are back.
+    - `asked_for`: if True, a pod is a victim only if its queue holds too much of a resource that the pod requests. If
+      False, too much of any resource suffices.
+    - `rivals`: the rules for devices. If given, a job that requests devices is judged only by its queue's share of
+      these devices.
+    - `contested`: the columns of the resources of which the queues request more than the cluster has.
+    - `crowding`: if given, a pod is also a victim if its CPUs or memory keep the reclaimer out of a node pool.
     """
 
     def __init__(
@@ -51,7 +59,7 @@ class Surplus:
         self._asked_for = asked_for
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
-        """Return whether a queue may reclaim for these tasks: it is open, and stays within `lasting` with them."""
+        """Return whether a queue may reclaim for `tasks`: the queue is open, and stays within its share with them."""
         if not self.is_open(queue):
             return False
         wanted = total_of([task.request.as_pending() for task in tasks])
@@ -60,15 +68,19 @@ class Surplus:
         return all(amount <= self._owed(column, queue.row) for column, amount in wanted.items())
 
     def _owed(self, column: int, row: int) -> float:
-        """Return how much of a resource a queue may still reclaim.
+        """Return how much more of a resource the queue in `row` may reclaim before it reaches its share.
 
-        The tolerance to within which shares are computed is added, except under Volcano's rules.
+        Computed shares have rounding errors, so a small tolerance is added, except under Volcano's rules.
         """
         error = 0.0 if self._rivals is None else self._terms[column][2]
         return self._lasting[column][row] - self._charged[column][row] + error
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Return the candidates whose queue still holds more than it deserves after the earlier victims are gone."""
+        """Return the candidates that the reclaimer may evict, and the vote PERMIT.
+
+        The candidates are judged in order. A candidate qualifies if its queue, without the victims chosen so far, holds
+        more than it deserves or crowds the reclaimer out of a node pool.
+        """
         left: dict[int, list[float]] = {}
         victims: list[Task] = []
         for task in candidates:
@@ -87,8 +99,10 @@ class Surplus:
         return victims, PERMIT
 
     def could_spare(self, queue: Queue, request: Request, *, more: float = 0.0) -> bool:
-        """Return whether a pod with this request could be reclaimed from the queue, if the queue ran `more` additional
-        such pods."""
+        """Return whether a queue is so far above its share that a pod with this request could be reclaimed from it.
+
+        With `more`, assume that the queue runs that many further pods with this request.
+        """
         held = [charged[queue.row] for charged in self._charged]
         for column, amount in request.items if more else ():
             held[column] += more * amount
@@ -110,10 +124,9 @@ class Surplus:
         return TakesBack(self.claims, self.owes, self.lacks)
 
     def claims(self, home: Queue, victim: Request) -> bool:
-        """Return whether the queue `home` could reclaim the resources back after losing `victim`.
+        """Return whether the queue `home`, if it lost a pod with the request `victim`, could reclaim for that pod.
 
-        The queue must be open. The queue must also hold at most its `lasting` share of each resource that decides
-        reclaim for the victim.
+        The queue must be open. It must also be within its share of the pod's main resources, such as its GPUs.
         """
         if not self.is_open(home):
             return False
@@ -121,14 +134,20 @@ class Surplus:
         return all(self._owed(column, home.row) >= 0 for column in deciding)
 
     def owes(self, queue: Queue, request: Request) -> bool:
-        """Return whether a pod with this request could be reclaimed from a queue if the queue started it now."""
+        """Return whether starting a pod with this request would take a queue above its share.
+
+        Another queue could then reclaim that pod.
+        """
         if self._rivals is None:
             return self.could_spare(queue, request, more=1.0)
         main, row = self._rivals.main(request), queue.row
         return any(self._is_over(column, row, self._charged[column][row] + amount) for column, amount in main.items())
 
     def lacks(self, home: Queue, victim: Request) -> bool:
-        """Return whether losing `victim` would leave its queue below its share of a resource that the pod requests."""
+        """Return whether the queue `home` would fall below its share if it lost a pod with the request `victim`.
+
+        Only the resources that the pod requests are checked, and a shortfall in one of them suffices.
+        """
         for column, amount in victim.as_pending().items:
             left = self._charged[column][home.row] - amount
             if amount > 0 and column != PODS and self._lasting[column][home.row] - left >= self._terms[column][2]:
@@ -136,11 +155,13 @@ class Surplus:
         return False
 
     def _gives_way(self, reclaimer: Task, victim: Request, held: list[float], row: int) -> bool:
-        """Return whether the reclaimer may evict `victim` from the queue in `row`, whose usage is `held`.
+        """Return whether the reclaimer may evict a pod with the request `victim`, because its queue is above its share.
 
-        If both pods request the same devices, the share that the victim's queue has of these devices decides. Another
-        resource counts only if the devices are not scarce, and the reclaimer's queue is below its share of that other
-        resource.
+        `row` is the row of the victim's queue, and `held` is that queue's usage by column.
+
+        If both pods request the same devices, the victim's queue must normally exceed its share of these devices. An
+        excess of another resource suffices only if the devices are not scarce, and the reclaimer's queue is below its
+        share of that other resource.
         """
         rivals = self._rivals
         common = [] if rivals is None else rivals.common(reclaimer.request, victim)
@@ -165,7 +186,11 @@ class Surplus:
         return any(is_over(c) and self._charged[c][home.row] < self._lasting[c][home.row] for c in others)
 
     def _crowds(self, reclaimer: Task, victim: Task, earlier: list[Task]) -> bool:
-        """Return whether `Crowding` lets the reclaimer evict a pod, and that pod could not reclaim in return."""
+        """Return whether `victim` may be evicted because its queue takes too much of a node pool's CPUs or memory.
+
+        The answer is False if the victim could then evict the reclaimer in turn. `earlier` has the victims that were
+        chosen before.
+        """
         home = reclaimer.job.queue if reclaimer.job is not None else None
         if home is None or self._crowding is None or not self._crowding.gives_way(reclaimer, victim, earlier):
             return False
@@ -177,8 +202,10 @@ class Surplus:
         return held - deserved[row] >= least
 
     def _relieves(self, request: Request, held: list[float], row: int) -> bool:
-        """Return whether the usage `held` exceeds what the queue in `row` deserves. With `asked_for`, only the
-        resources in `request` are compared."""
+        """Return whether the queue in `row`, with the usage `held`, holds more than it deserves of some resource.
+
+        If the instance was created with `asked_for`, only the resources in `request` are checked.
+        """
         if self._asked_for:
             columns = [column for column, amount in request.items if amount > 0 and column != PODS]
         else:

@@ -1,4 +1,4 @@
-"""The amount to divide among the queues, and how much of its part each queue holds."""
+"""Computes the resources to divide among the queues, and the fraction of its share that each queue holds."""
 
 from typing import TYPE_CHECKING
 
@@ -17,10 +17,12 @@ def usable_total(ssn: Session) -> FloatArray:
 
 
 def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]:
-    """Return, by column, the cluster's resources that pods outside any queue leave to the queues.
+    """Return the resources that are available to the queues, by column.
 
-    That is the queues' usage plus the usable free resources or, with `othersHoldNothing`, the usable total. `held` is
-    the usage of all queues, if the caller has it.
+    That is what the queues hold, plus the free resources that pods can use. So what pods outside any queue hold, such
+    as the pods of other schedulers, is excluded. The switch `othersHoldNothing` includes it.
+
+    `held` is the total usage of all queues. It is computed if the caller does not pass it.
     """
     total: list[float] = usable_total(ssn).tolist()
     if ssn.compat.others_hold_nothing:
@@ -32,7 +34,7 @@ def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]
 
 
 def held_parts(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> FloatArray:
-    """Return each queue's highest ratio of held to deserved over its resources, by queue row."""
+    """Return the fraction of its share that each queue holds, by queue row, in the resource where that is highest."""
     parts = np.zeros_like(held)
     np.divide(held, deserved, out=parts, where=deserved >= tolerance[:, None])
     most: FloatArray = parts.max(axis=0)

@@ -1,4 +1,4 @@
-"""Keeps jobs and pods off the GPU types of which their queue may take no more."""
+"""Enforces the limits that queues have on GPU types, by refusing jobs at admission and filtering nodes."""
 
 from typing import TYPE_CHECKING, Any, Final
 
@@ -33,7 +33,7 @@ def type_rules(configuration: Configuration, limits: Limits) -> TypeRules:
 
 
 def unlimited_types(ssn: Session) -> list[int]:
-    """Return the columns of the GPU types that no capability or guarantee names. Only their nodes limit them."""
+    """Return the columns of the GPU types that no queue names in its capability or guarantee."""
     typed, table = ssn.type_columns.typed, ssn.queue_table
     if not typed:
         return []
@@ -42,7 +42,11 @@ def unlimited_types(ssn: Session) -> list[int]:
 
 
 def choices(ssn: Session, task: Task) -> dict[int, float]:
-    """Return, by column, the GPU types that a pending pod may get depending on its node, with the amount of each."""
+    """Return the GPU types that a pending pod could get, depending on which node is chosen for it.
+
+    The result maps each type's column to the amount that the pod would take. It is empty if the pod has a node already,
+    or accepts only one type.
+    """
     request, names, columns = task.request, ssn.space.names, ssn.type_columns
     if request.types is None or task.node is not None:
         return {}
@@ -57,7 +61,11 @@ def refuse_types(
     refused: Callable[[Ask], tuple[str, ...]],
     applies: Callable[[Ask], bool] | None = None,
 ) -> None:
-    """Add a filter that keeps a pod off nodes with the GPU types that `refused` names. `reason` takes `{name}`."""
+    """Register a filter that keeps a pod off the nodes that have certain GPU types.
+
+    `refused(ask)` returns the resource names of these types. `reason` is the message for a refused node, with `{name}`
+    in place of the type.
+    """
 
     def refuse(ask: Ask, nodes: Nodes, verdict: Any) -> None:
         for name in refused(ask):
@@ -82,14 +90,21 @@ class TypeFilter:
     _allows: Callable[[Queue, Task], bool]
 
     def register(self, plugin: Plugin, ssn: Session, limits: FloatArray, allows: Callable[[Queue, Task], bool]) -> None:
-        """Add the filter to a session, if some GPU type is limited. `limits` are by resource and queue row."""
+        """Add the filter to a session, if some GPU type is limited.
+
+        `limits` are by resource and queue row. `allows(queue, task)` is the plugin's check of whether a queue may take
+        a task.
+        """
         self._ssn, self._limits, self._allows = ssn, limits, allows
         self._limited = ssn.type_columns.typed.keys() - unlimited_types(ssn)
         if self._limited:
             refuse_types(plugin, ssn, OVER_TYPE_LIMIT, self.refused, has_types)
 
     def admits(self, job: Job) -> bool:
-        """Return False, and record why, if a job's minimum alone exceeds a queue's capability for its GPU type."""
+        """Return whether a job may be admitted as far as limits on GPU types are concerned, and record why if not.
+
+        A job is refused if its minimum would exceed such a limit even with nothing else running.
+        """
         ssn = self._ssn
         if not self._limited or not job.min_types:
             return True
@@ -123,7 +138,10 @@ class TypeFilter:
         return tuple(found)
 
     def _probe(self, task: Task, column: int, amount: float) -> Task:
-        """Return a stand-in pod that requests one GPU type. It keeps its nominated node only if that has the type."""
+        """Return a copy of `task` that requests only `amount` of the GPU type in `column`, for a check of queue limits.
+
+        The copy keeps the task's nominated node only if that node has this GPU type.
+        """
         probe, node = stand_in(task, request_of({column: amount})), self._ssn.nodes.get(nominated_node_name(task))
         if node is None or not self._ssn.node_table.alloc[column, node.row]:
             probe.marked, probe.nominated = None, ""

@@ -1,11 +1,13 @@
 """The inputs of fair shares: capacity that can be used, and demand that can be met.
 
-Idle resources of a cordoned or tainted node count only as far as pending pods could use them. Pending pods count only
-if some node could take them, their gang could reach its minimum, and their queue may have more pods. Otherwise one
-queue would deserve resources that no job can have, or resources would idle for a queue that cannot use them.
+Idle resources on a cordoned or tainted node count as capacity only as far as pending pods could use them. Otherwise a
+queue would deserve resources that no job can have.
 
-Pending pods are classified when their job changes, and all of them when a node or queue changes. In a cluster without
-taints or limits on pods, whose pods all fit somewhere, nothing is stored.
+A pending pod counts as demand only if some node could take it, its gang could reach its minimum, and its queue may have
+more pods. Otherwise resources would stay idle for a queue that cannot use them.
+
+A job's pending pods are classified again when the job changes. All pending pods are classified again when a node or
+queue changes. Nothing is stored in a cluster without taints or limits on pods, if every pod fits some node.
 """
 
 import math
@@ -41,7 +43,10 @@ _Counts = dict[tuple[Form, Request], int]
 
 
 class Demand(NamedTuple):
-    """Pending pods of one form in the queue of table row `row`, and whether they could ever start."""
+    """The key by which equal pending pods are counted: their queue's `row`, their form and their request.
+
+    `can_be_met` says whether these pods could start if enough running pods ended.
+    """
 
     row: int
     form: Form
@@ -186,7 +191,7 @@ class Usable:
         return scaled
 
     def has_unmet(self, queue: Queue) -> bool:
-        """Return whether a queue has pending pods that `requested` leaves out."""
+        """Return whether a queue has pending pods that do not count as its demand, because they cannot start."""
         return queue.row in self._unmet_rows or queue.row in self._capped
 
     def is_unmet(self, queue: Queue, task: Task) -> bool:
@@ -197,8 +202,10 @@ class Usable:
         )
 
     def beside_daemons(self, now_s: float) -> FloatArray:
-        """Return each node's allocatable amounts minus DaemonSet and static pods, by resource and node row. This reads
-        all pods, so it is cached for a minute or until `pools` finds that a node has changed."""
+        """Return each node's allocatable amounts minus its DaemonSet and static pods, by resource and node row.
+
+        Computing this reads all pods, so the result is cached for a minute, or until `pools` finds that a node changed.
+        """
         if self._beside_daemons is None or self._beside_daemons[0] <= now_s:
             state = self._cluster_state
             left = np.zeros((state.space.width, state.nodes.n))
@@ -236,13 +243,13 @@ class Usable:
         return self._pools
 
     def _classify(self, job: Job, pools: NodePools) -> dict[Demand, int]:
-        """Count, by `Demand`, the pending pods of a job that need special treatment in the shares.
+        """Count a job's pending pods by `Demand`, leaving out the pods that can simply run on any untainted node.
 
         A pod is counted if one of these holds:
 
         - The pod cannot start.
         - The pod is confined to some nodes.
-        - The pod tolerates a taint.
+        - The pod could run on a tainted node.
         - The job's queue limits its number of pods.
         """
         queue = job.queue
@@ -267,12 +274,23 @@ class Usable:
         return found
 
     def _runs_into(self, job: Job) -> dict[Form, float]:
-        """Return, by form, the start of the last maintenance that a job's pending pods may run into, if any."""
+        """Return the start of the latest maintenance that would interrupt a job's pending pods, by form.
+
+        The value is -inf if no maintenance would. The result is empty if none is planned.
+        """
         health = self._cluster_state.part(NodeHealth)
         return {task.form: health.runs_into(task) for task in job.pending.values()} if health.starts else {}
 
     def is_held_back(self, job: Job) -> bool:
-        """Return whether a job cannot start in its queue: it is denied, or the queue is closed or too small for it."""
+        """Return whether a job cannot start in its queue, however many resources become free.
+
+        That is so in these cases:
+
+        - The job has no queue, may not use its queue, or has a bookkeeping error (`Job.fault`).
+        - The queue is not open.
+        - The job's minimum alone exceeds a capability.
+        - The job's pods are protected from eviction, and alone exceed the queue's own share.
+        """
         queue, state = job.queue, self._cluster_state
         if queue is None or job.denial or job.fault or job.is_over_protected_share:
             return True
@@ -298,9 +316,11 @@ class Usable:
                     self._pods[demand] = total
 
     def _sum_up(self, pools: NodePools) -> None:
-        """Sum the classified pending pods by queue and by pool.
+        """Sum the requests of the pending pods that `_classify` has counted.
 
-        Pods beyond what their nodes could hold count as unmet.
+        One sum is by queue, and has the requests that cannot be met. It includes the pods beyond what their allowed
+        nodes could hold, and beyond their queue's limit on pods. The other sum is by pool of tainted nodes, and has the
+        requests that could be met there.
         """
         width = self._cluster_state.space.width
         self._is_summed, self._unmet_rows = True, set()
@@ -333,8 +353,8 @@ class Usable:
     def _find_unusable(self, pools: NodePools) -> None:
         """Compute `unusable` and `out_of_service`: the idle resources on tainted nodes that no pending pod can use.
 
-        A resource that no pod waits for counts on all nodes in service, so the idle GPUs of a dedicated pool remain in
-        what queues deserve.
+        If no pod waits for a resource, only the nodes that are out of service count as unusable for that resource. For
+        example, the idle GPUs of a dedicated pool remain part of the queues' shares while no pod waits for GPUs.
         """
         state, count = self._cluster_state, len(pools.out_of_service)
         free = np.maximum(state.nodes.future[:, pools.tainted], 0.0)
@@ -346,8 +366,11 @@ class Usable:
         self.unusable = np.where(pending > 0, unusable, self.out_of_service)
 
     def _scale_guarantees(self) -> None:
-        """Set `guarantee_scale`, which shrinks all guarantees in proportion when nodes are out of service. Guarantees
-        beyond the size of the whole cluster could never be met, and do not count as lost."""
+        """Set `guarantee_scale`, which shrinks all guarantees in proportion when nodes are out of service.
+
+        If the guarantees add up to more than the whole cluster, their sum is first capped at the cluster's size. So
+        only the outage shrinks them.
+        """
         state = self._cluster_state
         table, total = state.queue_table, state.total("alloc")
         left = total - self.out_of_service
@@ -360,9 +383,10 @@ class Usable:
 
 
 def _beyond_largest(requests: list[tuple[float, int]], count: int) -> float:
-    """Return the total request of some pods, without the `count` largest pods, which might start next.
+    """Return how much of a resource a queue's pending pods request beyond what the queue's limit on pods lets start.
 
-    `requests` has pairs of an amount and the number of pods that request that amount.
+    The queue may start `count` more pods, and these are assumed to be the largest. `requests` has pairs of an amount
+    and the number of pods that request that amount.
     """
     rest = 0.0
     for amount, pods in sorted(requests, reverse=True):
@@ -372,7 +396,10 @@ def _beyond_largest(requests: list[tuple[float, int]], count: int) -> float:
 
 
 def _by_form(job: Job) -> tuple[_Counts, _Counts]:
-    """Count a job's pending pods by form and request. Return the counts of placeable pods and of gated pods."""
+    """Count a job's pending pods by (form, request), in two dictionaries.
+
+    The second has the pods that another controller's scheduling gate holds back. The first has all other pods.
+    """
     free: _Counts = {}
     held: _Counts = {}
     for task in job.pending.values():

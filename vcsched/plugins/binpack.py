@@ -1,7 +1,7 @@
 """binpack: prefers nodes that are fuller, so that whole nodes stay free (spec 06 §4).
 
-It uses the scheduler's own amounts, which include oversubscription, and ignores resources that are being freed or are
-pipelined. A requested resource with a weight lowers the score of nodes that do not have it.
+A node's allocatable amounts include oversubscription here. Resources that are being freed or are pipelined are ignored.
+If the pod requests a resource that has a weight, a node without that resource scores lower.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -43,8 +43,9 @@ class Binpack(Plugin):
             ssn.node_order.add(self, vector=self.score, reads="room")
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score each node by how full it would be with the pod: 0 to 100 times the weight, and 0 if the pod does not
-        fit.
+        """Score each node by how full it would be with the pod: 0 to 100, times the weight.
+
+        A node that the pod does not fit scores 0.
         """
         maths = nodes.maths
         used, alloc = nodes.used, nodes.alloc

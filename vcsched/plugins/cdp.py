@@ -1,7 +1,7 @@
 """cdp: a pod cannot be a victim until its cooldown time after being placed has passed (spec 05 §13).
 
-The time is a label of the pod, or an annotation. It counts from the moment the pod was scheduled, and protects
-running pods only. It also applies to the gang actions (`gangVictimScope`).
+A label or an annotation of the pod states the cooldown time. It counts from the moment the pod was scheduled, and
+protects running pods only. It also applies to the gang actions, subject to the switch `gangVictimScope`.
 """
 
 from collections.abc import Mapping, Sequence

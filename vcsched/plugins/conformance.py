@@ -27,6 +27,9 @@ class Conformance(Plugin):
 
 
 def not_critical(evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-    """Return the candidates that are neither critical nor in the system namespace, in their order, and PERMIT."""
+    """Return the candidates that are neither critical nor in the system namespace, in their order, and PERMIT.
+
+    A critical pod is returned too if it has lost its protection from this evictor (see `is_waived`).
+    """
     job = None if evictor is None else evictor.job
     return [task for task in candidates if not is_critical(task) or is_waived(task, job)], PERMIT

@@ -1,9 +1,10 @@
 """gang: a job starts with at least its minimum of pods or not at all (spec 05 §3).
 
 The plugin decides whether a job is valid, ready, pipelined, and starving. Jobs below their minimum come first, and
-among them the partially bound ones. Victims are only taken from gangs that keep their minimum. When a session closes,
-the plugin records what gangs lack. Roles and sub-groups have minima too, but the choice of victims and the recorded
-condition consider only the number of pods.
+among them the partially bound ones. A pod may be a victim only if its gang keeps its minimum without it. When a session
+closes, the plugin records in a condition how many pods each gang lacks.
+
+Roles and sub-groups have minima too. But the choice of victims and the condition consider only the number of pods.
 """
 
 from collections.abc import Sequence
@@ -167,8 +168,9 @@ def is_pipelined(job: Job) -> bool:
 
 
 def is_leaving(job: Job) -> bool:
-    """Return whether the gang is below its minimum only because running pods are being deleted, and no pod is
-    waiting.
+    """Return whether a gang is below its minimum only because its running pods are being deleted.
+
+    That requires that none of its pods is pending or pipelined.
     """
     counts = job.counts
     return (

@@ -1,8 +1,8 @@
 """group-topology-affinity: a PodGroup avoids the domains in which certain other PodGroups run (spec 12).
 
-A term of `spec.topologyAffinity.podGroupAntiAffinity` selects PodGroups by their labels, and names a tier. A required
-term closes every domain of that tier in which such a group has a pod, and a preferred term lowers its score. A term
-binds only the group that states it.
+A term of `spec.topologyAffinity.podGroupAntiAffinity` selects PodGroups by their labels, and names a tier. It concerns
+each domain of that tier in which a selected PodGroup has a pod. A required term forbids such a domain, and a preferred
+term lowers the domain's score. A term restricts only the PodGroup that states it, and not the selected ones.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -36,7 +36,7 @@ class Rivals(Ledger):
     """Cache of the nodes that share a domain with a PodGroup that a job must avoid, for one session.
 
     The key is a job and one of its anti-affinity terms. An entry is dropped when a pod of a selected PodGroup is placed
-    or evicted, or that is undone.
+    or evicted, and when such a step is undone.
     """
 
     def __init__(self, ssn: Session, labelled: dict[Job, None]) -> None:
@@ -56,13 +56,16 @@ class Rivals(Ledger):
             self.version += 1
 
     def tier(self, term: GroupAffinityTerm) -> int | None:
-        """Return the tier that a term names, or None if the tree has no such tier."""
+        """Return the topology tier that an anti-affinity term names, or None if no domain has that tier."""
         tree = self._ssn.topology.tree
         tier = tree.tier_names.get(term.topology_tier_name) if term.topology_tier is None else term.topology_tier
         return tier if tier in tree.tiers[:-1] else None
 
     def near(self, job: Job, term: GroupAffinityTerm) -> BoolArray:
-        """Return a mask of the node rows that share a domain of the term's tier with a group that it selects."""
+        """Return a mask of the nodes that a job's anti-affinity `term` tells it to avoid.
+
+        These are the nodes in each domain of the term's tier in which a PodGroup that the term selects has a pod.
+        """
         key = job, id(term)
         if key not in self._near:
             tree = self._ssn.topology.tree

@@ -4,11 +4,11 @@ The extra size is the *margin*. A job that is admitted but not yet running count
 of its pods already run. The plugin never revokes an admission.
 
 An admitted job is *passed over* if no node takes the job, or if its pods were not created in time. Such a job does not
-block idle resources. The job still counts against the margin when jobs of equal or lower priority ask for admission.
-Otherwise a full cluster would admit its whole backlog.
+keep other jobs from being admitted for idle resources. But it uses up the margin for jobs of equal or lower priority.
+Otherwise a full cluster would admit its whole backlog, one margin at a time.
 
-Idle resources of cordoned, unhealthy and control-plane nodes count as part of the margin. A job that exceeds its user's
-cap does not count at all.
+Idle resources of cordoned, unhealthy and control-plane nodes count as part of the margin. A job that is passed over and
+exceeds its user's cap does not count at all.
 """
 
 from collections.abc import Mapping
@@ -60,7 +60,10 @@ class Overcommit(Plugin):
         ssn.job_enqueued.add(self, self.admitted)
 
     def vote(self, job: Job) -> int:
-        """Permit a job if its minimum fits the enlarged cluster, together with the running and admitted jobs."""
+        """Vote to admit a job if its minimum fits the cluster's size times `overcommit-factor`.
+
+        The running pods and the jobs that were admitted before count as used.
+        """
         if job.min_resources is None:
             return PERMIT
         found = excesses(job.min_resources, partial(self._promised_before, job.priority), self._idle_of)
@@ -74,26 +77,30 @@ class Overcommit(Plugin):
         return REJECT
 
     def admitted(self, job: Job) -> None:
-        """Count the minimum of a job that was just admitted against the jobs after it."""
+        """Count the minimum of a job that was just admitted as used, for the later votes of this session."""
         if job.min_resources is None:
             return
         for name, amount in self._ssn.admission_minimum(job).items():
             self._promised[self._column[name]] += amount
 
     def _promised_before(self, priority: int, name: str) -> float:
-        """Return how much of a resource is promised to admitted jobs, and so unavailable to a new job of this
-        priority.
+        """Return how much of the resource `name` the admitted jobs keep from a new job with this priority.
+
+        Admitted jobs that cannot start count only if they have at least this priority. Together they count for no more
+        than the amount by which the plugin enlarges the cluster.
         """
         column = self._column.get(name)
         if column is None:
             return 0.0
         if not self._ssn.cluster.passed_over.jobs:
             return self._promised[column]
-        asked = self._asked_in_vain(priority).get(name, 0.0) - self._ssn.usable.capped.passed_over(priority, column)
+        asked = self._passed_over_minimums(priority).get(name, 0.0) - self._ssn.usable.capped.passed_over(
+            priority, column
+        )
         return self._promised[column] + min(max(0.0, asked), self._enlargement[column])
 
-    def _asked_in_vain(self, priority: int) -> Mapping[str, float]:
-        """Return the summed minimums of the admitted jobs of at least this priority that cannot start (passed over)."""
+    def _passed_over_minimums(self, priority: int) -> Mapping[str, float]:
+        """Return the summed `minResources` of the admitted jobs that cannot start and have at least this priority."""
         asked = self._passed_over.get(priority)
         if asked is None:
             asked = self._passed_over[priority] = self._ssn.cluster.passed_over.asked_from(priority)

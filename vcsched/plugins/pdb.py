@@ -6,7 +6,7 @@ other plugins have named.
 
 With `pdbStrict`:
 
-- Each vote has the whole budget.
+- Each vote on victims may use the whole budget, whatever earlier evictions have used.
 - Pods without labels are never evicted.
 - An empty selector matches no pod.
 - The plugin offers `shuffle` every pod that a budget allows to be evicted.
@@ -64,9 +64,7 @@ class Spent:
 
 
 class Budgets(Ledger):
-    """The cluster's PodDisruptionBudgets, and how much of each the scheduler has used. It lasts as long as its
-    plugin.
-    """
+    """The cluster's PodDisruptionBudgets, and how much of each the scheduler has used. It is kept across sessions."""
 
     lasting = True
 
@@ -96,10 +94,10 @@ class Budgets(Ledger):
         return allowed if spent is None or not self._counts(spent, budget) else allowed - spent.count
 
     def exposed(self, budget: Budget, queue: Queue) -> int:
-        """Return how many pods that the budget covers may still be reclaimed in spite of the budget.
+        """Return how many more pods of `queue` may be reclaimed in spite of the budget that covers them.
 
-        A budget does not protect pods beyond their queue's own share. These pods are counted once per session, and the
-        session's victims are subtracted.
+        A budget does not protect the pods that are beyond their queue's own share (`Task.is_exposed`). These pods are
+        counted once per session, and the session's victims are subtracted.
         """
         if queue not in self._exposed:
             tasks = [task for job in queue.jobs.values() for task in job.tasks.values() if task.is_exposed]
@@ -168,8 +166,9 @@ class Pdb(Plugin):
 
     @override
     def protection(self, job: Job, victim: Task, now: float) -> str:
-        """Return a sentence that names a budget that keeps `job` from evicting enough pods of the victim's
-        job, or "".
+        """Return a sentence that names the budget that keeps `job` from evicting enough pods of the victim's job.
+
+        Return "" if no budget does.
         """
         pods = [victim] if victim.job is None else victim.job.tasks.values()
         for budget in [] if is_waived(victim, job) else self._budgets.of(victim):
@@ -182,12 +181,13 @@ class Pdb(Plugin):
         return ""
 
     def within_budgets(self, tasks: Sequence[Task], evictor: Job | None = None) -> list[Task]:
-        """Return the tasks that their budgets allow to be evicted, one after another. The order is kept.
+        """Return the tasks that their budgets allow to be evicted, if they are evicted in the given order.
 
         A task that exceeds one budget still counts against its other budgets.
 
-        A budget is waived for pods beyond their queue's own share. Every eviction brings the queue closer to that
-        share. So a budget with n such pods is waived only for its first n evictions.
+        A budget does not protect pods beyond their queue's own share from an `evictor` in another queue. But every
+        eviction brings the queue closer to that share. So if a budget covers n such pods, it is ignored only for its
+        first n evictions.
         """
         taken: Counter[str] = Counter()
         free = []

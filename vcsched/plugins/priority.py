@@ -69,5 +69,8 @@ def lower_than_job(evictor: EvictionContext, candidates: Sequence[Task]) -> Vict
 
 
 def lacks_pods(job: Job) -> bool:
-    """Return whether any of a job's pods is neither placed nor pipelined. Failed and terminating pods count too."""
+    """Return whether a job has a pod that is not placed or pipelined and has not succeeded.
+
+    That may be a pending, failed or terminating pod.
+    """
     return readiness.ready(job.counts) + readiness.waiting(job.counts) < len(job.tasks)

@@ -6,7 +6,8 @@ minimum that do not exist yet. The missing pods of gangs that were admitted earl
 Resource names and scopes are interpreted as by the API server. A scope is matched against a pod of the gang, or else
 against the PodGroup. If neither decides the match, the quota is left to the API server.
 
-The first refused job in job order keeps its place: its minimum counts as used for the jobs behind it.
+Quota is reserved for the first refused job in job order that has waited long: its minimum counts as used for the jobs
+behind it. Otherwise smaller jobs would starve it.
 
 With `quotaAsWritten`:
 
@@ -65,9 +66,9 @@ class Excess(NamedTuple):
 
 
 class _Promised(NamedTuple):
-    """What one quota will charge for the pods of admitted jobs that do not exist yet.
+    """What one ResourceQuota will charge for the pods that admitted jobs have yet to create.
 
-    For each entry of the quota, the first such job is recorded too.
+    `amounts` has the sum for each entry of the quota, and `holders` the first job that adds to each entry.
     """
 
     amounts: Amounts
@@ -142,9 +143,10 @@ class QuotaAdmission(Plugin):
                 promised.holders.setdefault(entry, job)
 
     def _quotas(self, job: Job) -> list[tuple[str, ResourceQuota]]:
-        """Return the (name, quota) pairs of the job's namespace, sorted by name.
+        """Return the (name, ResourceQuota) pairs of the job's namespace, sorted by name.
 
-        The session's first call that finds any also counts the jobs that earlier sessions admitted.
+        As a side effect, once in each session, count the missing pods of the jobs that earlier sessions admitted. That
+        is put off until here so that a cluster without quotas does no such work.
         """
         quotas = sorted(self._ssn.cluster.quotas.get(job.namespace, {}).items())
         if quotas and not self._is_counted:
@@ -190,10 +192,10 @@ class QuotaAdmission(Plugin):
         return self._first[key]
 
     def _will_fit(self, job: Job, others: list[Job]) -> bool:
-        """Return whether a job will fit all its quotas later, when pods of the `others` have ended.
+        """Return whether a job will fit all its quotas once running pods end. `others` has the jobs of its namespace.
 
-        Only pods that are likely to end are assumed to end. A quota may report usage that no known pod explains. That
-        usage may belong to a pod that has just ended, so it counts only after `STATUS_LAG_S`.
+        Only pods that are likely to end are assumed to end. A quota's status may report usage that no known pod
+        explains. That usage may belong to a pod that has just ended, so it rules the job out only after `STATUS_LAG_S`.
         """
         now, is_unfit = self._ssn.now, False
         tasks = [task for other in others for task in other.tasks.values() if task.status not in TERMINATED]
@@ -253,7 +255,10 @@ def _usage(tasks: list[Task], quota: ResourceQuota) -> Amounts:
 
 
 def _traits(job: Job) -> Traits:
-    """Return what is known about a job's missing pods for matching quota scopes, from a pod or else the PodGroup."""
+    """Return the properties by which quota scopes will match the pods that a job has yet to create.
+
+    They are read from an existing pod of the job, or else from its PodGroup.
+    """
     if (task := next(iter(job.tasks.values()), None)) is not None:
         return rules.traits_of(task.pod.spec)
     minimum = job.min_resources or {}

@@ -1,10 +1,10 @@
 """sla: a job that has waited too long comes first, and is admitted despite later plugins (spec 05 §11.2).
 
-The waiting time is set in the job's PodGroup, or else by the argument `sla-waiting-time`. After that time, the plugin
+The longest wait is set in the job's PodGroup, or else by the argument `sla-waiting-time`. After that time, the plugin
 votes to admit the job and to keep its pods pipelined. This vote overrules later tiers, except a ResourceQuota.
 
-Once such a job is admitted, its minimum stays reserved against other jobs that ask for admission. This holds in any
-tier, as long as the nodes could ever take the job.
+If such a job is admitted but cannot start, its minimum still counts against the admission of other jobs, as long as the
+nodes could ever take the job. This does not depend on the plugin's tier.
 """
 
 import math
@@ -48,9 +48,9 @@ class Sla(Plugin):
 
     @override
     def close(self, ssn: Session) -> None:
-        """Decide again whether to keep reserving the minimum of each overdue job that has changed.
+        """Decide again whether the admitted jobs that are past their deadlines keep their minimums reserved.
 
-        If any node has changed, all overdue jobs are checked.
+        Only the jobs that have changed are checked, or all of them if any node has changed.
         """
         version, self._nodes_version = self._nodes_version, ssn.cluster.node_log.position
         changed = [*ssn.touched, *ssn.cluster.departed] if version == self._nodes_version else list(self._overdue)
@@ -61,9 +61,9 @@ class Sla(Plugin):
                     ssn.pass_over(job)
 
     def keeps_minimum(self, job: Job) -> bool:
-        """Return whether to keep reserving the minimum of an admitted job that cannot start now.
+        """Return whether an admitted job that cannot start now should still count against the admission of other jobs.
 
-        That is so if the job is overdue, and only lacks resources that other pods use.
+        That is so if the job is past its deadline, and only lacks resources that other pods use.
         """
         if self.vote(job) != PERMIT:
             return False
@@ -91,7 +91,7 @@ class Sla(Plugin):
         return math.inf if deadline is None else deadline
 
     def vote(self, job: Job) -> int:
-        """Permit a job that has waited too long, abstain otherwise. Sessions try the job again at its deadline."""
+        """Permit a job that is past its deadline. Otherwise abstain, and schedule a session for the deadline."""
         deadline = self.deadline(job)
         if deadline is None:
             return ABSTAIN

@@ -25,7 +25,8 @@ _PROTECTION: Final = {SAFE_TO_EVICT: "false", DO_NOT_DISRUPT: "true"}
 class Autoscaling(Plugin):
     """Connects a node autoscaler to the session.
 
-    It runs after the configured plugins while an autoscaler is on, and in one more session to drop its state.
+    This plugin runs after the configured plugins while the cluster has an autoscaler. When the autoscaler is gone, the
+    plugin runs in one more session to drop its state.
     """
 
     name = "autoscaling"
@@ -54,9 +55,10 @@ class Autoscaling(Plugin):
         self._replacements.update(ssn)
 
     def _at_bind(self, ssn: Session, warned: set[Job], task: Task) -> dict[str, str] | None:
-        """Return the annotations to add when a pod is bound.
+        """Return the annotations to add when a pod is bound, which keep autoscalers from evicting the pod.
 
-        If the autoscaler ignores this pod, also send a warning event to the pod's job, at most once per session.
+        If the autoscaler ignores this pod, also send a warning event to the pod's job. `warned` has the jobs that got
+        this event in this session already.
         """
         if ssn.part(Autoscaler).ignores(task) and task.job is not None and task.job not in warned:
             warned.add(task.job)
@@ -70,9 +72,10 @@ class Autoscaling(Plugin):
 
 
 def protection_of(task: Task) -> dict[str, str] | None:
-    """Return the annotations that keep autoscalers from evicting the pod of a job or a notebook.
+    """Return the annotations that keep autoscalers from evicting the pod of a batch job or a notebook.
 
-    Return None for a pod that may belong to a service, because it would block the scale-down of its node for ever.
+    Return None for a pod that may belong to a service. Such a pod never ends, so protecting it would block the
+    scale-down of its node for ever.
     """
     is_in_gang = task.job is not None and task.job.min_available > 1
     if task.work_kind == SERVICE or (task.work_kind == UNKNOWN and not is_in_gang):

@@ -1,4 +1,7 @@
-"""Reserves part of a user's cap for that user's first waiting job, so that smaller jobs cannot starve the job."""
+"""Reserves part of a user's cap for that user's first waiting job.
+
+Otherwise the user's smaller jobs would take the cap bit by bit as it becomes free, and a large job would never start.
+"""
 
 from collections import deque
 from functools import partial
@@ -27,7 +30,7 @@ REORDER_S: Final = 60.0
 
 
 class Behind(NamedTuple):
-    """The reason why a job must wait: it fits its user's cap alone, but not together with the earlier job `first`.
+    """The reason why a job must wait: it fits its user's `cap` alone, but not together with the earlier job `first`.
 
     `amount` is what both jobs together need of the resource in `column`.
     """
@@ -39,7 +42,7 @@ class Behind(NamedTuple):
 
 
 class _Line(NamedTuple):
-    """The jobs that have waited long enough to reserve a part of one user's cap.
+    """The jobs of one user that have waited long enough for the user's cap to be reserved for them.
 
     - `jobs`: these jobs, in job order.
     - `kept`: the amounts to reserve, for each job that has been examined so far.
@@ -50,9 +53,9 @@ class _Line(NamedTuple):
 
 
 class CapLines:
-    """Finds the waiting job for which each user's cap is reserved.
+    """Finds the waiting job for which each user's cap is reserved, so that the user's smaller jobs cannot starve it.
 
-    A `_Line` of waiting jobs is cached for each cap under which a job was tried. All lines are dropped after
+    The order of the waiting jobs is cached for each cap under which a job was tried. The cache is emptied every
     `REORDER_S` seconds.
     """
 
@@ -73,9 +76,9 @@ class CapLines:
                 line.jobs.popleft()
 
     def behind(self, job: Job) -> Behind | None:
-        """Return the earlier job for which this job must leave part of its user's cap unused, or None.
+        """Return why a job must leave the rest of its user's cap to an earlier waiting job, or None if it need not.
 
-        A job that has a reservation, or is a partially bound gang, never has to wait for another.
+        A job that has a reservation, or is a partially bound gang, never has to wait for another job.
         """
         ssn = self._ssn
         caps = ssn.cluster_state.user_caps.over(job)
@@ -97,10 +100,10 @@ class CapLines:
         return messages.CAP_KEPT(user=user, queue=found.cap.queue, first=first)
 
     def hint(self, found: Behind) -> RetryHint:
-        """Return a retry hint for a job that has to wait behind an earlier job.
+        """Return a retry hint for a job that must leave its user's cap to an earlier job.
 
-        The hint is met when both jobs fit the cap, when the earlier job no longer waits, or when the jobs are
-        reordered.
+        The hint is met when both jobs fit the cap, when the earlier job no longer waits, or when the order of the
+        waiting jobs is recomputed.
         """
         return RetryHint(partial(self._has_moved, found, self._until), 1.0, (found, self._until))
 
@@ -126,10 +129,10 @@ class CapLines:
         return None
 
     def _kept_for(self, job: Job, cap: UserCap) -> dict[int, float]:
-        """Return the amounts of a cap to reserve for a job, by resource column.
+        """Return the amounts of a user's cap to reserve for a waiting job, by resource column.
 
-        Return {} if the job would not start even with these amounts. For example, the job may also exceed its user's
-        cap in a queue further down the tree.
+        Return {} if reserving would not help the job start. For example, the job may also exceed its user's cap in a
+        queue further down the tree, or pods that are unlikely to end may hold too much of the cap.
         """
         ssn = self._ssn
         if not self._lacks_only_room(job):

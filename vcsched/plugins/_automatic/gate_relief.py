@@ -1,7 +1,8 @@
-"""Checks whether evictions could bring a queue within its limits for some gated pods.
+"""Checks whether evictions could make a gated pod fit the limits of its queue.
 
-`preempt` and `reclaim` act only for pods without gates. So if these actions could help a pod, the pod's queue gate must
-be removed. Otherwise priority and shares would not count for that pod. The actions decide later which pods are evicted.
+A pod normally keeps its queue gate until it fits its queue. But `preempt` and `reclaim` ignore gated pods, so such a
+pod could never evict, whatever its priority or its queue's share. So the gate is also removed if evictions would make
+the pod fit. The actions decide later which pods are evicted.
 """
 
 from typing import TYPE_CHECKING
@@ -18,8 +19,11 @@ if TYPE_CHECKING:
 
 
 def could_evict_for(ssn: Session, tasks: list[Task], together: Task, is_within: Callable[[], bool]) -> bool:
-    """Return whether evictions for `tasks`, which are of one job, could make the limit check `is_within` pass. The
-    evictions are a dry run. `together` is a stand-in pod with the sum of the tasks' requests."""
+    """Return whether evicting pods for the gated `tasks` of one job could make them fit their queue's limits.
+
+    The evictions are only a dry run. After each step, `is_within()` is called to check the limits. `together` is a
+    stand-in pod with the sum of the tasks' requests.
+    """
     if ssn.compat.admission_ignores_evictions or any(task.never_preempts for task in tasks):
         return False
     trial, was_quiet = ssn.trial(), ssn.accounting.quiet

@@ -42,11 +42,11 @@ class HealthRules(Plugin):
 
     @override
     def close(self, ssn: Session) -> None:
-        """Schedule a session for the next time at which the filter's answers may change.
+        """Schedule a session for the next time at which the node health filter may give different answers.
 
-        The answers may change when:
+        That may happen when:
 
-        - a maintenance or the pause of a node ends;
+        - a maintenance ends, or a node that was set aside is due to be tried again;
         - a maintenance comes too near for a job to finish in time;
         - a namespace's run-time estimates are trusted again.
         """
@@ -67,11 +67,11 @@ class HealthRules(Plugin):
             verdict.fail(is_faulty & nodes.attribute(name_of).where(barred.__contains__), BARRED, UNRESOLVABLE)
 
     def refuse_second_job(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Filter out a node that recently rejected pods, while a pod of another job awaits the kubelet's admission
-        there.
+        """Allow only one job at a time to start pods on a node that has recently rejected pods.
 
-        So a broken node fails only one job at a time. A terminating pod counts too, so that evicting the pod does not
-        seem to help.
+        The node is filtered out while it has another job's pod that the kubelet has not yet admitted. So if the node is
+        still broken, it fails only one job. A terminating pod counts too. Otherwise `preempt` would expect an eviction
+        to open the node.
         """
         is_busy = np.zeros(nodes.table.n, dtype=np.bool_)
         for node in self._on_trial:

@@ -1,7 +1,7 @@
 """Computes a queue's own share of the CPUs and memory on a subset of the nodes, for `protected_share`.
 
-A queue with a share of the whole cluster could fill the only nodes that another queue can use. So subsets of nodes are
-divided too:
+A queue could stay within its share of the whole cluster, and still fill the only nodes that another queue can use with
+pods that cannot be evicted. So such subsets of nodes are divided among the queues too:
 
 - The CPUs and memory of GPU nodes are divided in the same proportions as the GPUs.
 - The nodes that a job without devices can use are divided in the same proportions as the whole cluster.
@@ -29,10 +29,10 @@ _CACHED: Final = 1_000
 
 
 class Pool(NamedTuple):
-    """The total CPUs or memory of a set of nodes in service.
+    """The total CPUs or memory of a set of nodes, of which a queue's protected pods may use only a fraction.
 
-    `nodes` is a mask with one byte for each node row, and `column` is the resource. Pods that are confined to exactly
-    these nodes count against the pool.
+    `nodes` is a mask with one byte for each node row, `column` is the resource, and `size` is the total. A pod counts
+    against the pool if these are exactly the nodes in service that it can use.
     """
 
     nodes: bytes
@@ -54,7 +54,7 @@ class Pools:
         self._of_gpus: set[bytes] = set()  # the nodes of each GPU column
 
     def begin(self, ssn: Session) -> None:
-        """Drop outdated pools."""
+        """Start a session. Empty the cache if a node has changed, or if the cache has grown too large."""
         self._ssn = ssn
         if self.version is not ssn.usable.pools() or len(self._known) > _CACHED:
             self.version, self._known = ssn.usable.pools(), {}
@@ -62,9 +62,10 @@ class Pools:
             self._of_gpus = {((alloc[column] > 0) & in_service).tobytes() for column in gpu_columns(ssn)}
 
     def of(self, job: Job, task: Task) -> list[Pool]:
-        """Return the pools of the nodes that a pod can use, or [] if the pod selects its nodes by name.
+        """Return one `Pool` for the CPUs and one for the memory of the nodes that a pod can use.
 
-        Pools of GPU nodes are left out, because `beside_gpus` divides them.
+        Return [] if the pod selects its nodes by name. Also return [] if these are exactly the nodes of one GPU type,
+        which `beside_gpus` divides.
         """
         usable = self._ssn.usable
         key = task.form, usable.groups_of(job)
@@ -84,13 +85,13 @@ def gpu_columns(ssn: Session) -> list[int]:
 
 
 def beside_gpus(alloc: FloatArray, parts: dict[int, float], own: list[float]) -> dict[tuple[int, int], float]:
-    """Return the CPUs and memory that a queue owns on GPU nodes, by (GPU column, resource column).
+    """Return the CPUs and memory that a queue owns on the nodes of each GPU type, by (GPU column, resource column).
 
-    A value is infinity if the queue owns all of that resource on these nodes.
+    `parts` has the fraction of each GPU type that the queue owns. For example, a quarter of the A100s gives a quarter
+    of the CPUs of the A100 nodes. A value is infinity if the queue owns all of the resource on these nodes.
 
-    `parts` has the queue's fraction of each GPU type. For example, a quarter of the A100s gives a quarter of the CPUs
-    of the A100 nodes. The queue gets more only if its `own` share is larger than these amounts plus all the nodes
-    without GPUs.
+    `own` is the queue's own share of the cluster, by column. If that is more than the amounts above plus all nodes
+    without GPUs, the difference is spread over the GPU nodes too. `alloc` has the nodes' allocatable amounts.
     """
     nodes = {gpu: alloc[gpu] > 0 for gpu in parts}
     of_node = np.full(alloc.shape[1], -1.0)

@@ -1,4 +1,4 @@
-"""Tracks the resources that each queue's protected pods hold, and the share that limits them, for `protected_share`."""
+"""Tracks, for each queue, the usage and the limit of its pods that are protected from eviction (`protected_share`)."""
 
 from collections import Counter
 from math import ceil, inf
@@ -27,9 +27,10 @@ Amounts = dict[Key, float]
 
 
 class Share(NamedTuple):
-    """A queue's own share, which limits the queue's protected pods.
+    """A queue's own share, as the limit on the queue's pods that are protected from eviction.
 
-    - `amounts`: the limits, including the tolerance. A key is a resource column, or a result of `beside`.
+    - `amounts`: the limits, plus a tolerance for rounding. A key is a resource column, or a key from `beside`, which
+      stands for the CPUs or memory on the nodes of one GPU type.
     - `of_pools`: the fraction of the CPUs, and the fraction of the memory, that the queue owns in any pool of nodes.
     """
 
@@ -43,19 +44,23 @@ class Share(NamedTuple):
         return inf if part >= 1 else float(ceil(part * key.size))
 
     def exceeded(self, held: Amounts, wanted: Amounts) -> Key | None:
-        """Return a resource or pool in which `held` plus `wanted` exceeds the share, or None. If there are several,
-        devices come first and pools last."""
+        """Return a resource or node pool in which `held` plus `wanted` would exceed the share, or None.
+
+        If there are several, a device is returned rather than CPUs or memory, and a resource rather than a pool.
+        """
         over = [key for key, amount in wanted.items() if held.get(key, 0.0) + amount > self.most(key)]
         return max(over, key=lambda key: key if isinstance(key, int) else -1) if over else None
 
 
 class Units(NamedTuple):
-    """A job's pods that are protected from eviction, in the groups that `protected_units` forms.
+    """A job's pods that are protected from eviction, in groups that gain or lose the protection together.
+
+    A gang's minimum is one group, and each further pod is a group of its own (see `protected_units`).
 
     - `stated`: the groups that an annotation or a priority class protects.
     - `budgeted`: the groups that a PodDisruptionBudget protects.
     - `interactive`: notebooks that have none of these protections.
-    - `since`: the monotonic time at which a group was first seen on a node.
+    - `since`: the steady time at which a group was first seen on a node.
     """
 
     queue: Queue
@@ -67,12 +72,12 @@ class Units(NamedTuple):
 
 
 class Account:
-    """The jobs of one queue that have protected pods, and the resources that these pods hold.
+    """The jobs of one queue that have pods protected from eviction, and the resources that these pods hold.
 
-    - `tasks`: the pods that an annotation or a priority class protects (`Units.stated`).
+    - `tasks`: the pods that an annotation or a priority class protects.
     - `held`: the summed requests of the `tasks` that are placed.
 
-    The account is recomputed when one of the jobs changes, or when `basis` changes.
+    The account is recomputed when one of the jobs, the queue's share or a node pool changes.
     """
 
     def __init__(self) -> None:
@@ -105,7 +110,7 @@ class Account:
 
 
 class Accounts(SumLedger):
-    """The `Account` of each queue. As a ledger, it updates their sums when a session places or evicts pods."""
+    """The `Account` of protected pods of each queue. As a ledger, it follows a session's placements and evictions."""
 
     def __init__(self) -> None:
         self.of: dict[Queue, Account] = {}
@@ -113,7 +118,7 @@ class Accounts(SumLedger):
         self.gpus: dict[int, memoryview[float]] = {}  # by type and node row
 
     def held_by(self, account: Account, tasks: list[Task]) -> Amounts:
-        """Return the resources that these placed pods hold.
+        """Return what the placed pods `tasks` hold of their queue's share for protected pods.
 
         The result is `account.wanted(tasks)` with further entries: the pods' CPUs and memory on the nodes of each GPU
         type.
@@ -125,7 +130,7 @@ class Accounts(SumLedger):
         return held
 
     def charged_for(self, task: Task) -> Account | None:
-        """Return the account in which a pod counts, if there is one."""
+        """Return the account of a pod's queue if an annotation or a priority class protects the pod, otherwise None."""
         account = None if task.job is None or task.job.queue is None else self.of.get(task.job.queue)
         return account if account is not None and task in account.tasks else None
 
@@ -151,9 +156,9 @@ class Accounts(SumLedger):
 
 
 def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Queue, Share]:
-    """Return the own `Share` of each of `queues`.
+    """Return the limit on protected pods for each of `queues`. `own` has the own shares, by resource and queue row.
 
-    A resource that no queue owns is unlimited. A queue that owns only devices also gets CPUs and memory:
+    A resource that is in no queue's share is unlimited. A queue whose share has only devices also gets CPUs and memory:
 
     - On nodes with the queue's devices, the queue gets the CPUs and memory that come with these devices.
     - In any pool of nodes, the queue gets the fraction that no queue owns.

@@ -1,17 +1,17 @@
-"""Confines the pods that are protected from eviction to their queue's own share, if the queue has a protection limit.
+"""Limits the pods that are protected from eviction to their queue's own share, if the queue has a protection limit.
 
-A pod that asks for a protection starts only if all protected pods of the queue then fit the own share. The protected
-pods can still come to exceed the share: a protection may be added to a running pod, or the share may shrink. The pods
-beyond the share are then *exposed*: they keep running, but other queues may reclaim them.
+A pod that an annotation or a priority class protects starts only if all such pods of its queue then fit the own share.
+The protected pods can still come to exceed the share: a protection may be added to a running pod, or the share may
+shrink. The pods beyond the share are then *exposed*: they keep running, but other queues may reclaim them.
 
-A PodDisruptionBudget never delays the start of a pod. A budget protects pods only within the part of the share that the
-other protections do not use. For this purpose, the share does not shrink during an outage.
+A PodDisruptionBudget never delays the start of a pod. But it protects pods only within the part of the share that the
+other protections do not use. For budgets, the share is computed as if all nodes were in service.
 
-The rest of the share *shelters* notebooks, which means that it protects them from reclaim. This also applies in a queue
-without a protection limit.
+What is then left of the share *shelters* notebooks, which means that it protects them from reclaim. This also applies
+in a queue without a protection limit.
 
-Nothing is stored, because everything follows from the objects. The share also bounds the CPUs and memory on GPU nodes
-and in pools of nodes; see `own_pools`.
+No state has to survive a restart, because all of it follows from the API objects. The share also limits the CPUs and
+memory on GPU nodes and in pools of nodes; see `own_pools`.
 """
 
 from functools import partial
@@ -78,7 +78,10 @@ _TOGETHER: Final = 10_000.0  # points; `fragmentation` gives 1,000 for a device
 
 
 class ProtectedShare(Plugin):
-    """Limits protected pods to their queue's own share. Runs after the configured plugins while `is_needed` is true."""
+    """Limits the pods that are protected from eviction to their queue's own share.
+
+    This plugin runs after the configured plugins, while `is_needed` returns True.
+    """
 
     name = "protected-share"
     _ssn: Session
@@ -255,9 +258,10 @@ class ProtectedShare(Plugin):
     # ------------------------------------------------------------------ pending pods beyond the share
 
     def counts(self, task: Task) -> bool:
-        """Return whether a pod counts as protected.
+        """Return whether a pod must fit the share that its queue has for pods that are protected from eviction.
 
-        While a protected gang is below its minimum, all pods of the gang count as protected.
+        That is so if an annotation or a priority class protects the pod. While a gang with such a pod is below its
+        minimum, it is so for all pods of the gang.
         """
         job = task.job
         if job is None or job not in self._units or not self._units[job].stated:
@@ -265,18 +269,18 @@ class ProtectedShare(Plugin):
         return self._accounts.charged_for(task) is not None or (job.min_available > 1 and job.missing_pods() > 0)
 
     def alike(self, task: Task) -> Hashable:
-        """Return the part of a pod's signature that `fits` depends on: its node pools, or None if it is unprotected."""
+        """Return a key that is equal for pods which `fits` treats alike: their node pools, or None if unprotected."""
         if task.job is None or not self.counts(task):
             return None
         return tuple(self._accounts.of[self._units[task.job].queue].pools.get(task, []))
 
     def _limiting(self, task: Task) -> Account | None:
-        """Return the account whose share a pod must fit in order to start, or None if no share limits the pod.
+        """Return the account of the queue whose own share a protected pod must fit in order to start, or None.
 
-        No share limits these pods:
+        The result is None for these pods, which the share does not limit:
 
         - an unprotected pod;
-        - a pod that replaces a lost pod of a running gang;
+        - a pod that completes a partially bound gang;
         - a pod for which an autoscaler adds nodes.
         """
         job = task.job
@@ -285,10 +289,10 @@ class ProtectedShare(Plugin):
         return None if self._ssn.part(Autoscaler).adds_nodes_for(task) else self._accounts.of[self._units[job].queue]
 
     def _refusing(self, task: Task) -> Amounts:
-        """Return the amounts of a pod's request that do not fit the share for protected pods.
+        """Return the amounts of a pod's request that do not fit its queue's share for protected pods; {} if all fit.
 
-        The result has either one resource or pool, or all the GPU types that the pod accepts. It is {} if the share
-        lets the pod start.
+        The result usually has one entry, for a resource or a node pool. If the pod accepts several GPU types and none
+        of them fits, it has an entry for each type.
         """
         if (account := self._limiting(task)) is None:
             return {}
@@ -312,10 +316,10 @@ class ProtectedShare(Plugin):
         return tuple([self._names[gpu_type] for gpu_type in full])
 
     def _exceeds(self, ask: Ask, key: int, column: int, amount: float) -> bool:
-        """Return whether `amount` more of the resource `column` would exceed the share's limit for `key`.
+        """Return whether a pod that takes `amount` of a resource would exceed its queue's share for protected pods.
 
-        A dry run assumes that the pods of other jobs have ended. So in a dry run, the usage is capped at what the pod's
-        own job uses.
+        `column` is the resource. `key` is the entry of the share to check: that column, or a key from `beside`. A dry
+        run assumes that the pods of other jobs have ended, so there only the usage of the pod's own job counts.
         """
         if (account := self._limiting(ask.task)) is None or ask.job is None:
             return False
@@ -329,7 +333,10 @@ class ProtectedShare(Plugin):
         return not self._refusing(task)
 
     def under(self, queue: Queue, task: Task) -> list[Limit]:
-        """Return the limit that blocks a pod, if any. Only pods of the pod's own queue count against that limit."""
+        """Return the `Limit` that a protected pod would exceed, in a list that is empty if the pod fits.
+
+        The limit names only the pod's own queue, because evicting pods of other queues would not help.
+        """
         return [Limit({queue}, {column_of(key) for key in refusing})] if (refusing := self._refusing(task)) else []
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
@@ -347,7 +354,7 @@ class ProtectedShare(Plugin):
         return (None if task.job is None else self.limited(task.job, None)) or ""
 
     def limited(self, job: Job, needs: Needs | None) -> Why | None:
-        """Return why the next protected pods of a job would not start even on free nodes, or None."""
+        """Return the reason if a job's next protected pods would exceed its queue's own share, otherwise None."""
         if (units := self._units.get(job)) is None:
             return None
         account = self._accounts.of[units.queue]
@@ -374,7 +381,11 @@ class ProtectedShare(Plugin):
     def _over_all_types(
         self, job: Job, account: Account, held: Amounts, pending: list[Task], protection: str
     ) -> Why | None:
-        """Return a reason if a job's equal pending pods do not fit the shares of all GPU types they accept, or None."""
+        """Return the reason if a job's protected pods do not fit the queue's shares of all the GPU types they accept.
+
+        Return None if the `pending` pods fit. `held` is what the queue's protected pods hold already, and `protection`
+        names the pods' protection for the message.
+        """
         for request, task in {task.request: task for task in pending}.items():
             types, pods = choices(self._ssn, task), sum([each.request is request for each in pending])
             free = {column: max(account.share.most(column) - held.get(column, 0.0), 0.0) for column in types}
@@ -394,15 +405,19 @@ class ProtectedShare(Plugin):
     # ------------------------------------------------------------------ packing
 
     def _protected_rows(self, ask: Ask) -> frozenset[int]:
-        """Return the rows of the nodes that run protected pods if `ask` is for a protected GPU pod; otherwise no
-        rows.
+        """Return the rows of the nodes that run protected pods, which `score` prefers for another protected GPU pod.
+
+        The set is empty if `ask` is for any other pod.
         """
         if not self.counts(ask.task) or not any(is_gpu(name) for name in ask.task.request.by_name):
             return frozenset()
         return frozenset([row for each in self._accounts.of.values() for row, pods in each.on_node.items() if pods > 0])
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Prefer nodes with protected pods for a protected GPU pod, so that reclaim can empty the other nodes."""
+        """Pack protected GPU pods onto the nodes that run protected pods already.
+
+        Reclaim cannot empty such nodes, so there should be few of them.
+        """
         rows = self._protected_rows(ask)
         if isinstance(nodes, OneNode):
             return _TOGETHER if nodes.row in rows else 0.0
@@ -427,7 +442,10 @@ def _budgeted(jobs: list[Job], units: dict[Job, Units]) -> list[tuple[Job, list[
 
 
 def _shelter(ssn: Session, job: Job, units: list[list[Task]], *, is_sheltered: bool) -> None:
-    """Record whether some pods of a job are sheltered from reclaim. If that changes, retry failed victim searches."""
+    """Mark the notebook pods in `units` as protected from reclaim, or as no longer protected.
+
+    If that changes any pod, victim searches that have failed are tried again.
+    """
     changed = [task for unit in units for task in unit if task.is_sheltered != is_sheltered]
     for task in changed:
         task.is_sheltered = is_sheltered

@@ -1,8 +1,8 @@
 """Admission by scheduling gate: a pod keeps its gate until the pod fits its queue (spec 02 §16.6, 05 §10.5).
 
 Autoscalers ignore gated pods, so no node is bought for a pod that waits only for its queue. The gate is removed without
-checking the nodes. From then until the pod is placed, the pod's request is reserved in its queue. So a node that is
-bought for the pod is not left unused.
+checking the nodes. From then until the pod is placed, the pod's request is reserved in its queue. Otherwise other pods
+could fill the queue while a node is bought for the pod, and the new node would stay unused.
 
 The pods of a gang's minimum are ungated together or not at all.
 """
@@ -69,7 +69,10 @@ class _Reservations(Ledger):
 
 
 class QueueGates(Plugin):
-    """Removes queue gates. It runs after the configured plugins if `SchedulingGatesQueueAdmission` is on."""
+    """Removes the queue allocation gate from the pods that fit their queues.
+
+    This plugin runs after the configured plugins, if the feature gate `SchedulingGatesQueueAdmission` is on.
+    """
 
     name = "queue-gates"
 
@@ -103,14 +106,15 @@ class QueueGates(Plugin):
 
     @override
     def close(self, ssn: Session) -> None:
-        """Remove the gates of the jobs that still fit their queues' limits after the session's actions have run."""
+        """Remove the gates of the jobs that fit their queues' limits now that the session's actions have run."""
         if self._is_due():
             self._judged_at, self._retry_at = ssn.cluster.changes, math.inf
             self._admit(list(self._gated))
 
     def admit_first(self) -> None:
-        """Remove the gates of the jobs that come before all other pending jobs of their queue. Runs before the
-        actions.
+        """Before the actions run, ungate the jobs that are ahead of all ungated pending jobs of their queue.
+
+        As always, a job is ungated only if it fits the queue's limits.
         """
         if not self._is_due():
             return
@@ -146,8 +150,8 @@ class QueueGates(Plugin):
     def fits(self, queue: Queue, task: Task) -> bool:
         """Return whether a pod fits its queue's limit together with the requests reserved for ungated pods.
 
-        A pod whose own request is reserved always fits. Otherwise all ungated pods would wait for ever after a limit
-        was lowered.
+        A pod whose own request is reserved always fits. Otherwise, after a limit was lowered below the sum of the
+        reserved requests, the ungated pods would all block each other.
         """
         reserved = self._reservations.amounts.get(queue)
         return not reserved or self.is_reserved(task) or self._is_within_limit(queue, [task])
@@ -162,7 +166,10 @@ class QueueGates(Plugin):
         return is_within(queue, self._as_one(tasks, self._reservations.amounts.get(queue, {})))
 
     def _as_one(self, tasks: list[Task], more: dict[str, float]) -> Task:
-        """Return one stand-in pod that requests the sum of `tasks`, plus `more` of each resource that they request."""
+        """Return one stand-in pod that requests the sum of `tasks`, for a check of queue limits.
+
+        The amounts in `more` are added, but only for the resources that the tasks request.
+        """
         own = total_by_name([task.request for task in tasks])
         total = {name: amount + more.get(name, 0.0) for name, amount in own.items() if amount > 0}
         return stand_in(tasks[0], Request(tuple(by_column(self._ssn.space, total).items()), total, False, 0.0, 0.0))
@@ -188,7 +195,11 @@ class QueueGates(Plugin):
         return -1 if self._ssn.job_less(a, b) else 1
 
     def _admit_job(self, job: Job, queue: Queue, starting: dict[str, float]) -> None:
-        """Ungate the pods that a gang needs for its minimum together, and then the gang's other pods one by one."""
+        """Ungate as many pods of a job as fit its queue: first the gang's minimum together, then the others one by one.
+
+        `starting` has the requests of the queue's pods that are ungated but not yet placed. The job's pods are added to
+        it.
+        """
         ssn, removals = self._ssn, self._ssn.part(GateRemovals)
         tasks = orders.placement_order(
             ssn, job, [task for task in self._gated[job] if task.uid not in removals.requested]
@@ -222,8 +233,10 @@ class QueueGates(Plugin):
             job.refusal = None
 
     def _can_hold(self, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
-        """Return whether `tasks` fit the queue's limits. Ignore the cluster's size, which grows only for ungated
-        pods."""
+        """Return whether `tasks` fit the queue's limits, on top of `starting`, the requests of ungated pods.
+
+        The cluster's size is ignored, because an autoscaler adds nodes only after the gates are removed.
+        """
         ssn, together = self._ssn, self._as_one(tasks, starting)
         skipped = {self.name, *(ENFORCING_PLUGINS if ssn.queue_shares.allow_borrowing else ())}
         others = [entry.function for entry in ssn.allocatable.registered if entry.plugin not in skipped]
@@ -240,6 +253,9 @@ class QueueGates(Plugin):
         return False
 
     def _refuse(self, job: Job, sentence: str) -> None:
-        """Record why a job stays gated, unless it has ungated pods, which report their own reasons."""
+        """Record `sentence` as the reason why a job stays gated.
+
+        Do nothing if the job also has ungated pending pods, because the reasons of those pods are reported instead.
+        """
         if waits_at_gate(job) and (job.refusal is None or job.refusal.sentence != sentence):
             self._ssn.refusals.of_job(job, codes.GATED, sentence)

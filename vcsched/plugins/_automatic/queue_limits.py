@@ -1,7 +1,4 @@
-"""Enforces the queue limits that shares do not cover, such as `pods` in a capability and the caps on users.
-
-The same rule serves both `proportion` and `capacity`.
-"""
+"""Enforces the queue limits that `proportion` and `capacity` do not: the limit on `pods`, and the caps on users."""
 
 from functools import partial
 from math import inf
@@ -30,9 +27,9 @@ if TYPE_CHECKING:
 
 
 class QueueLimits(Plugin):
-    """Enforces the queue limits that shares do not cover, such as pod counts and users' caps.
+    """Enforces the queue limits that `proportion` and `capacity` do not, such as pod counts and users' caps.
 
-    It runs after the configured plugins while `Limits.has_limits_beyond_shares` returns True.
+    This plugin runs after the configured plugins, while `Limits.has_limits_beyond_shares` returns True.
     """
 
     name = "pod-limit"
@@ -60,9 +57,7 @@ class QueueLimits(Plugin):
         return not self._exceeded(queue, task) and self._behind(task) is None
 
     def is_behind(self, job: Job) -> bool:
-        """Return whether a job would exceed its user's cap together with an earlier job for which the cap is
-        reserved.
-        """
+        """Return whether a job must wait because the rest of its user's cap is reserved for an earlier job."""
         return self._lines.behind(job) is not None
 
     def why_not(self, queue: Queue, task: Task) -> Why | str:
@@ -106,7 +101,10 @@ class QueueLimits(Plugin):
         return tuple([names[column] for column, amount in types.items() if amount > least_unused(narrow, column)])
 
     def vote(self, job: Job) -> int:
-        """Reject a job whose minimum, with the running and admitted jobs, exceeds a limit such as its user's cap."""
+        """Reject the admission of a job that would exceed a narrow limit, such as its user's cap; otherwise abstain.
+
+        Running jobs, admitted jobs, and an earlier job for which the cap is reserved all count against the limit.
+        """
         ssn = self._ssn
         may_preempt = ssn.configuration.preempts and job.priority > min(ssn.cluster_state.priorities.counts)
         below = job.priority if may_preempt else None

@@ -1,8 +1,10 @@
-"""The filter and score of a scheduler with a NodeShard (spec 03 §17).
+"""The filter and score that keep a scheduler to the nodes of its NodeShard (spec 03 §17).
 
-Both depend only on the node, so they work with any node set, such as a topology domain. In soft mode this score
-outweighs all other scores. Among the nodes with idle resources, the shard's nodes come first. The same holds among the
-nodes whose resources are still being released.
+In hard mode, the filter refuses all nodes outside the shard. In soft mode, the score prefers the shard's nodes and
+outweighs all other scores. But an outside node with idle resources still comes before a shard node whose resources are
+still being released.
+
+Both depend only on the node, so they work with any set of nodes, such as a topology domain.
 """
 
 from collections.abc import Iterable
@@ -67,9 +69,9 @@ class ShardRules(Plugin):
 
 
 def _replaced(ssn: Session, before: BoolArray, names: Iterable[str]) -> BoolArray:
-    """Return a mask of the nodes in `names`.
+    """Return a new mask by node row, which is True for the nodes in `names`.
 
-    `before` is the previous mask. The session is told to reconsider each node whose value has changed.
+    `before` is the mask that it replaces. Cached filter results and scores are invalidated where the two differ.
     """
     mask = np.zeros(ssn.node_table.n, dtype=np.bool_)
     mask[[ssn.nodes[name].row for name in names if name in ssn.nodes]] = True

@@ -1,7 +1,7 @@
 """What each queue holds, may hold and deserves in one session, with fast access to single values.
 
-The amounts are created when a session opens, from the cached limits and the sums of the queue table. Each operation
-then updates what queues hold. Spec 05 §8.1, §8.8, §9.2.
+The amounts are created when a session opens, from the cached limits and the sums of the queue table. Each placement or
+eviction then updates what the queues hold. Spec 05 §8.1, §8.8, §9.2.
 """
 
 from collections.abc import Iterable
@@ -26,8 +26,11 @@ if TYPE_CHECKING:
 
 
 class LimitCells(NamedTuple):
-    """A copy of `QueueBounds` for fast access to single values, rebuilt when the bounds change. The values of one queue
-    are adjacent in memory, because they are read together."""
+    """A copy of `QueueBounds` that is faster than numpy arrays for reading single values.
+
+    It is rebuilt when the bounds change. The values of one queue are adjacent in memory, because they are read
+    together.
+    """
 
     most: Cells
     deserved: Cells
@@ -45,8 +48,9 @@ class LimitCells(NamedTuple):
 class QueueAmounts:
     """What each queue holds, deserves and may hold in one session. A queue's amounts include its descendants.
 
-    - `held`, `claims`, `most`, `deserved`, `guarantee`: amounts, indexed [column][row].
-    - `claims`: what admitted jobs still lack of their minimums, minus what jobs hold beyond their minimums.
+    - `held`, `deserved`, `guarantee`, and the limit `most`: amounts, indexed [column][row].
+    - `claims`: what admission counts as used besides `held`. That is what admitted jobs still lack of their minimums,
+      minus what jobs hold beyond their minimums.
     - `ways`: for each queue that may have jobs, the rows of the queues whose limits apply. The queue's own row comes
       first, and then the rows of its ancestors.
     """
@@ -83,8 +87,10 @@ class QueueAmounts:
     # ------------------------------------------------------------------ shares
 
     def share(self, row: int) -> float:
-        """Return the highest ratio of held to deserved over a queue's resources, or 1 if the queue deserves nothing. In
-        a tree the result is cached, because few shares change between two calls."""
+        """Return the fraction of its deserved amount that a queue holds, in the resource where that is highest.
+
+        The result is 1 for a queue that deserves nothing. In a tree it is cached until the queue's usage changes.
+        """
         if self.ledger is None:
             return self._share(row)
         if self.frozen and row in self.frozen:
@@ -107,7 +113,7 @@ class QueueAmounts:
     # ------------------------------------------------------------------ limits
 
     def fits(self, path: Path, task: Task) -> bool:
-        """Return whether each queue in `path` may hold the task in addition to its present amounts."""
+        """Return whether a task fits the limit of each queue in `path`, on top of what that queue holds."""
         for column, amount in task.request.items:
             if amount > 0 and column != PODS:
                 held, most = self.held[column], self.most[column]
@@ -117,9 +123,7 @@ class QueueAmounts:
         return True
 
     def deserves_some(self, row: int, more: dict[int, float]) -> bool:
-        """Return whether a queue would stay within its deserved amount of at least one resource if it also held
-        `more`.
-        """
+        """Return whether a queue could add `more` and stay within what it deserves of at least one such resource."""
         for column, amount in more.items():
             least = self.least[column]
             held, deserved = self.held[column][row] + amount, self.deserved[column][row]
@@ -137,9 +141,9 @@ class QueueAmounts:
         return main is not None and self.deserves_some(row, {main: 0.0 if are_held else wanted[main]})
 
     def may_reclaim(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
-        """Return whether a queue's deserved amounts entitle it to reclaim `wanted`.
+        """Return whether the queue in `row` may reclaim `wanted`, because it would stay within its deserved amount.
 
-        Set `are_held` if the queue holds those amounts already, to ask whether it is entitled to keep them.
+        Set `are_held` if the queue holds `wanted` already, to ask whether it is entitled to keep these amounts.
         """
         if self._any_resource:
             return self.deserves_some(row, dict.fromkeys(wanted, 0.0) if are_held else wanted)
@@ -163,10 +167,11 @@ class QueueAmounts:
         return False
 
     def admits(self, queue: str, asked: Iterable[tuple[int | None, float]]) -> bool:
-        """Return whether the `asked` amounts, by column, fit the limits of a queue and its ancestors.
+        """Return whether a job's minimum fits the limits of `queue` and its ancestors, so that it may be admitted.
 
-        What the queues hold and what admitted jobs still lack both count as used. This runs for every job that awaits
-        admission, so `LimitReasons` explains a refusal separately.
+        `asked` has the minimum as (column, amount) pairs. What the queues hold and what admitted jobs still lack both
+        count as used. This check is kept cheap, because it runs for every job that awaits admission. To explain a
+        refusal, use `LimitReasons`.
         """
         way = self.ways[queue]
         for column, amount in asked:
@@ -185,5 +190,5 @@ class QueueAmounts:
 
 
 def shares(held: FloatArray, limits: QueueBounds, tolerance: FloatArray) -> FloatArray:
-    """Return the `QueueAmounts.share` of every queue, as float64[rows]."""
+    """Return the fraction of its deserved amount that each queue holds, as `QueueAmounts.share` does, by queue row."""
     return np.where(limits.nothing, 1.0, held_parts(held, limits.deserved, tolerance))

@@ -1,7 +1,7 @@
 """The device quota: `deviceclass/<class>` and `<capacity>.deviceclass/<class>` in a queue's capability (spec 05 §10).
 
-Devices count in a pod's request, and are limited like any other resource by the limits that `device_limits` sets.
-They take no part in admission, so a job above its quota is admitted and then waits.
+A pod's DRA devices are part of its request, so they are limited like any other resource once `device_limits` has set
+the limits. Admission ignores devices, so a job above its quota is admitted and then waits.
 """
 
 from functools import partial
@@ -39,7 +39,7 @@ class DeviceQuota:
     def device_limits(self, ssn: Session, tree: Tree, limits: QueueBounds) -> QueueBounds:
         """Return a copy of `limits` with the device quotas applied.
 
-        Devices are limited only by a capability above 0, in the queue that states it and in the queues below.
+        A quota applies to the queue that states it, and to that queue's descendants. A device count of 0 is no limit.
         """
         self._quotas = {}
         names = ssn.space.names
@@ -59,10 +59,14 @@ class DeviceQuota:
         return limits._replace(most=most, capability=capability)
 
     def excess(self, ssn: Session, usage: QueueAmounts, queue: Queue, task: Task) -> Why | None:
-        """Return why a pod's ResourceClaims exceed a queue limit, or None.
+        """Return why a pod's ResourceClaims exceed a queue limit in a way that its request does not show, or None.
 
-        This finds only the excesses that the pod's request does not show. ResourceClaims that the pod's queue shares
-        with other queues count too.
+        There are three such cases:
+
+        - The queue would exceed its limit if it paid in full for the claims that it shares with other queues.
+        - A claim requests a device capacity that the quota of its class does not list.
+        - The claims exceed the quota of a device that no node offers. This is checked only for compatibility with
+          Volcano.
         """
         for row in usage.ways.get(queue.name, ()) if ssn.cluster.divided_charges else ():
             owner, is_inside = usage.tree.at[row].name, partial(_is_inside, usage.tree, row)
@@ -83,10 +87,10 @@ class DeviceQuota:
         return None
 
     def _is_limited(self, quota: dict[str, int], name: str) -> bool:
-        """Return whether a quota limits the resource `name`.
+        """Return whether a queue's device `quota` limits the resource `name`.
 
-        A device count is limited if the quota has an amount for it. A device capacity is limited if the quota names its
-        class.
+        A number of devices is limited if the quota has an amount above 0 for it. A capacity of devices, such as their
+        memory, is limited if the quota has any entry for the same device class.
         """
         of = amounts.class_of(name)
         if name == amounts.resource_of(of):
@@ -99,11 +103,10 @@ def _is_inside(tree: Tree, row: int, queue_name: str) -> bool:
 
 
 def _claimed(ssn: Session, tree: Tree, row: int, task: Task, name: str) -> int:
-    """Return the total amount of a resource that ResourceClaims request in a queue.
+    """Return how much of the resource `name` ResourceClaims request in the queue in `row` and its descendants.
 
-    The total covers the claims of the pending `task`, and of the placed pods in the queue and its descendants. The
-    pods' requests cannot be used for this: they omit a resource that no node offers, but Volcano limits such a resource
-    too.
+    The total covers the claims of the placed pods, and of the pending `task`. Summing the pods' requests would not do,
+    because they omit a resource that no node offers, and Volcano limits such a resource too.
     """
     claims = {
         claim: claim.spec.written.get(name, 0)

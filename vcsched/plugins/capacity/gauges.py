@@ -15,7 +15,10 @@ if TYPE_CHECKING:
 
 
 def numbers_of(ssn: Session, tree: Tree, limits: QueueBounds, tolerance: FloatArray) -> Callable[[], QueueNumbers]:
-    """Copy what sessions change, and return a function that computes the gauge values from the copies."""
+    """Return a function that computes the values of the queue gauges, and that another thread may call later.
+
+    The function reads copies of the queues' current sums.
+    """
     table, n = ssn.queue_table, ssn.queue_table.n
     charged, requested, inqueue = (own[:, :n].copy() for own in (table.charged, table.requested, table.inqueue))
 

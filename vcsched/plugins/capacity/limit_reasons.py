@@ -26,9 +26,10 @@ class LimitReasons:
     def first_excess(
         self, queue: Queue, asked: Mapping[str, float], *, claimed: bool = False
     ) -> tuple[int, list[Excess]]:
-        """Return the row of the nearest queue or ancestor whose limit `asked` would exceed, and the excess by resource.
+        """Find the nearest limit that a queue would exceed with the amounts `asked`: its own, or that of an ancestor.
 
-        The list is empty if all limits hold. With `claimed`, what admitted jobs still lack counts as used.
+        Return the row of the queue that has this limit, and the exceeded resources. The list is empty if no limit is
+        exceeded. With `claimed`, what admitted jobs still lack of their minimums counts as used.
         """
         column, amounts = self._column, self._amounts
 
@@ -47,7 +48,10 @@ class LimitReasons:
         return queue.row, []
 
     def of_excess(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
-        """Return the reason for an exceeded limit: the queue's capability, or else its siblings' guarantees."""
+        """Explain to a job of `queue` why it exceeds the limit of the queue in `row`, in the resources `found`.
+
+        The cause is that queue's capability, or the guarantees of its siblings. Return None if it is neither.
+        """
         owner = title(self._amounts.tree.at[row].name, queue.name)
         if capped := [e for e in found if e.limit == self._capability[self._column[e.name], row]]:
             return over_limit(owner, capped, needs)

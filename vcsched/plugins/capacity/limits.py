@@ -4,10 +4,10 @@ Without a hierarchy, a queue may hold its own guarantee plus the part of the clu
 a tree, a queue may hold its parent's limit minus the guarantees of its siblings. In both cases the queue's capability
 is an upper limit.
 
-A resource that a capability does not name has the parent's limit, or no limit if no ancestor names the resource. If the
-root names some resources, the other resources are not available.
+A queue inherits its parent's limit for each resource that its own capability does not name. If the root has a
+capability, a resource other than cpu and memory is available only if that capability names it.
 
-Amounts are float64[C, rows], by row of the queue table. Rows without a queue have arbitrary values.
+Amounts are arrays by resource column and queue row. Rows without a queue have arbitrary values.
 """
 
 from collections.abc import Iterable
@@ -42,11 +42,11 @@ class QueueBounds(NamedTuple):
     nothing: BoolArray  # bool[rows]
 
     def within(self, left: FloatArray, total: FloatArray, top: IntArray) -> QueueBounds:
-        """Return the bounds for a cluster in which only the amounts `left` are available.
+        """Return the bounds with the deserved amounts scaled down to `left`, the resources that queues can get now.
 
         `top` has the rows of the top-level queues. If these queues together deserve more than `left`, all deserved
-        amounts shrink in proportion, but not below the guarantees. Deserved amounts beyond the cluster's `total` could
-        never be held at once, so they do not count.
+        amounts shrink in proportion, but not below the guarantees. Their sum is first capped at the cluster's `total`,
+        so that nothing shrinks while the whole cluster is available.
         """
         claimed = np.minimum(self.deserved[:, top].sum(axis=1), total)
         short = claimed > left
@@ -66,7 +66,7 @@ def requested_below(ssn: Session, tree: Tree) -> FloatArray:
 
 
 def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) -> QueueBounds:
-    """Return the bounds of queues without a hierarchy, where only guarantees affect other queues."""
+    """Return the limit, deserved amount and guarantee of each queue in a cluster without a queue hierarchy."""
     table, n = ssn.queue_table, ssn.queue_table.n
     guarantee = ssn.usable.guarantees()
     capability = ssn.limits.stated.copy()
@@ -87,9 +87,9 @@ def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) ->
 
 
 def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: FloatArray) -> QueueBounds:
-    """Return the bounds of all queues of a tree, computed from the root down.
+    """Return the limit, deserved amount and guarantee of each queue in a hierarchy, computed from the root down.
 
-    A queue that has no valid place in the tree keeps the values from its spec. These values are never used.
+    A queue that is not connected to the root keeps the values from its spec. These values are never used.
     """
     n, guarantee = ssn.queue_table.n, ssn.usable.guarantees()
     deserved, named = _stated(ssn, queues, guarantee)
@@ -104,7 +104,7 @@ def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: Fl
         named[:, root] = named[:, top].any(axis=1)
         typed = list(ssn.type_columns.typed)  # a type is limited only if the root names it
         of_types, capability[typed, root] = capability[typed, root], np.inf
-        _open_root(ssn.attainable, capability, most, root, tolerance)
+        _set_root_limits(ssn.attainable, capability, most, root, tolerance)
         most[typed, root] = capability[typed, root] = of_types
     for rows, parents in tree.levels:
         promised = np.array([np.bincount(parents, weights=part, minlength=n) for part in guarantee[:, rows]])
@@ -116,9 +116,14 @@ def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: Fl
     return _limits(most, deserved, guarantee, capability, named, tolerance)
 
 
-def _open_root(total: FloatArray, capability: FloatArray, most: FloatArray, root: int, tolerance: FloatArray) -> None:
-    """Set the root's limits in place. Without a capability only the size of the cluster limits the root. With one,
-    resources other than cpu and memory are available only if the capability names them."""
+def _set_root_limits(
+    total: FloatArray, capability: FloatArray, most: FloatArray, root: int, tolerance: FloatArray
+) -> None:
+    """Set the root queue's entries in `capability` and `most`, in place.
+
+    If the root states no capability, every resource that the cluster has is unlimited. If it states one, a resource
+    other than cpu and memory is available only if the capability names it.
+    """
     given = capability[:, root]
     states_nothing = (given == np.inf) | (given < tolerance)
     states_nothing[PODS] = True
@@ -134,9 +139,9 @@ def _open_root(total: FloatArray, capability: FloatArray, most: FloatArray, root
 def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tuple[FloatArray, BoolArray]:
     """Return the deserved amounts in the queues' specs, and a mask of the resources that each spec names.
 
-    A queue that names one GPU type gets an amount of every GPU type. First the named types are subtracted from the
-    queue's amount of the plain GPU resource. The remainder is divided among the other types, in proportion to how many
-    GPUs of each type the cluster has.
+    A queue that names one GPU type gets an amount of the other types too. For example, suppose that it deserves 10
+    GPUs, of which 4 are H100s. The other 6 are divided among the other types, in proportion to how many GPUs of each
+    type the cluster has.
     """
     n, types = ssn.queue_table.n, ssn.type_columns
     deserved, named = np.maximum(ssn.queue_table.deserved[:, :n], guarantee), _named(ssn.space, queues, n)
@@ -154,8 +159,8 @@ def with_parts(ssn: Session, tree: Tree, limits: QueueBounds) -> FloatArray:
     """Return the deserved amounts, completed so that every queue has an amount of each GPU type.
 
     Sibling queues that name a GPU type get their stated amounts first. The siblings that name no type divide the rest,
-    in proportion to their amounts of the plain GPU resource. Unless the cluster has several GPU types, the result is
-    `limits.deserved` itself.
+    in proportion to their amounts of the plain GPU resource. If the cluster has at most one GPU type, the result is the
+    object `limits.deserved` itself.
     """
     types, n = ssn.type_columns, ssn.queue_table.n
     if not any(int(np.count_nonzero(ssn.total[list(members)])) > 1 for members in types.of_base.values()):

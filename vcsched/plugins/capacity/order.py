@@ -18,8 +18,11 @@ ShareKey = tuple[float, ...]
 
 
 class QueueOrder:
-    """Orders queues by higher priority, then by smaller share. In a tree, the shares of the first ancestors in which
-    two queues differ are compared."""
+    """Orders queues: the higher priority comes first, then the queue that holds less of its deserved amount.
+
+    In a tree, two queues with different parents are compared by their ancestors, at the level where their paths from
+    the root first differ.
+    """
 
     def __init__(self, amounts: QueueAmounts) -> None:
         self._amounts = amounts
@@ -31,11 +34,14 @@ class QueueOrder:
         self._is_sortable: bool | None = None  # computed on first use
 
     def first(self, a: Queue, b: Queue) -> int:
-        """Compare two queues without a hierarchy."""
+        """Compare two queues without a hierarchy. The result is negative if `a` comes first."""
         return compare(b.priority, a.priority) or self._by_share(a.row, b.row)
 
     def first_in_tree(self, a: Queue, b: Queue) -> int:
-        """Compare two queues of a tree. At equal priority, leaves come first and faulty queues last."""
+        """Compare two queues of a tree. The result is negative if `a` comes first.
+
+        At equal priority, leaf queues come before parents, and queues that are not connected to the root come last.
+        """
         priority, other_priority = a.priority, b.priority
         if priority != other_priority:
             return -1 if priority > other_priority else 1
@@ -81,8 +87,10 @@ class QueueOrder:
         return waiting
 
     def key_of_victims(self, preemptor: Queue, victims: Collection[Queue]) -> Callable[[Queue], Any] | None:
-        """Return a sort key for the queues that lose pods to the `preemptor` queue; the highest key loses first. Return
-        None if the queues can only be compared pairwise."""
+        """Return a sort key for the `victims`, the queues that may lose pods to the `preemptor` queue.
+
+        The queue with the highest key loses pods first. Return None if the queues can only be compared pairwise.
+        """
         if preemptor.name not in self._paths or not (self._can_sort() or self._can_sort_some(victims)):
             return None
         own = self._paths[preemptor.name]
@@ -91,20 +99,22 @@ class QueueOrder:
     def _can_sort(self) -> bool:
         """Return whether all queues of the tree can be ordered by a sort key, instead of by comparing pairs.
 
-        A sort key needs two conditions: the shares of parent queues are frozen, and no parent ties with a sibling.
-        Otherwise the order can have a cycle, because the children of two tied parents compare by age while siblings
-        compare by share.
+        Two conditions must hold. The switch `innerSharesStand` must be on, which freezes the shares of parent queues
+        for the session. And no parent may have the same share as a sibling.
         """
         if self._is_sortable is None:
             tree = self._amounts.tree
+            # With a tie, the order can have a cycle: the children of two tied parents compare by age, while siblings
+            # compare by share.
             self._is_sortable = (
                 self._by_parents is not None and not tree.faults and all(map(self._have_no_ties, tree.below.values()))
             )
         return self._is_sortable
 
     def _can_sort_some(self, queues: Collection[Queue]) -> bool:
-        """Return whether these queues can be ordered by a sort key, because none has an ancestor that ties with a
-        sibling.
+        """Return whether just these `queues` can be ordered by a sort key, instead of by comparing pairs.
+
+        The conditions are those of `_can_sort`, but only ties among these queues and their ancestors count.
         """
         if self._by_parents is None:
             return False
@@ -120,14 +130,14 @@ class QueueOrder:
         return True
 
     def _have_no_ties(self, children: Children) -> bool:
-        """Return whether no parent queue among `children` can have the same share as a sibling during this session."""
+        """Return whether it is certain that no parent among `children` will tie with a sibling in this session."""
         parts, nothing = {self._share_of(queue.row) for queue in children.inner}, self._amounts.nothing
         if len(parts) < len(children.inner):
             return False
         return not parts or all(nothing[leaf.row] and self._share_of(leaf.row) not in parts for leaf in children.leaves)
 
     def _key_in_tree(self, queue: Queue) -> tuple[int, bool, ShareKey, int, float, str]:
-        """Return a key that sorts like `first_in_tree`, and then by last borrowing, age and name."""
+        """Return a key that sorts like `first_in_tree`. Ties go by the time of last borrowing, then age and name."""
         own: ShareKey = self._share_of(queue.row)
         is_inner = queue.row in self._below
         if is_inner:
@@ -145,10 +155,10 @@ class QueueOrder:
     # ------------------------------------------------------------------ victims
 
     def closer_first(self, left: Queue, right: Queue, preemptor: Queue) -> int:
-        """Compare two queues by which one loses pods to the `preemptor` queue first.
+        """Compare two queues as sources of victims for the `preemptor` queue. A negative result puts `left` first.
 
-        The queue that has more ancestors in common with `preemptor` loses first. On a tie, the queue that comes later
-        in the queue order loses first.
+        The queue that has more ancestors in common with `preemptor` loses pods first. On a tie, the queue that comes
+        later in the queue order does.
         """
         near, far, own = (self._paths.get(queue.name) for queue in (left, right, preemptor))
         if near is None or far is None or own is None:

@@ -1,9 +1,9 @@
 """capacity: order, limits and admission of queues by their capability, deserved amount and guarantee (spec 05 §8, §9).
 
-Limits are computed when a session opens, if a queue or the cluster has changed. With `enableHierarchy` the queues
-form a tree: only queues without children may have jobs, and what a queue holds counts for all its ancestors. An error
-in the tree affects only the jobs of the queues concerned (`queueFaultBlocksAll`). `devices` has the quota by device
-class.
+Limits are computed when a session opens, if a queue or the cluster has changed. With `enableHierarchy` the queues form
+a tree: only queues without children may have jobs, and what a queue holds counts for all its ancestors. An error in the
+tree stops only the jobs of the queues concerned, unless the switch `queueFaultBlocksAll` is on. The module `devices`
+has the quota by device class.
 """
 
 import logging
@@ -179,8 +179,8 @@ class Capacity(Plugin):
     def _scale_deserved(self, ssn: Session) -> None:
         """Scale the deserved amounts down to what is available after outages and the pods of other schedulers.
 
-        A resource is scaled only if the queues request more than is available. Here a queue's requests count only up to
-        its deserved amount. Below that point, only borrowers lose resources.
+        A resource is scaled only if the queues request more than is available, counting each queue's requests up to its
+        deserved amount. Otherwise every queue can still get what it deserves, and only borrowers bear the loss.
         """
         levels, deserved = self._tree.levels, self._unscaled.deserved
         top = levels[0][0] if levels else np.flatnonzero(ssn.queue_table.alive[: ssn.queue_table.n])
@@ -199,17 +199,17 @@ class Capacity(Plugin):
             self._held.forget_shares()
 
     def _pool_weights(self, gpu_type: int | None) -> FloatArray:
-        """Return each queue's weight for dividing a pool of nodes.
+        """Return the weights by which queues share the CPUs and memory of a pool of nodes, by queue row.
 
-        The weight is the queue's fraction of the GPU type or, if `gpu_type` is None, the larger of its fractions of all
-        CPUs and memory.
+        For the nodes of a GPU type, a queue's weight is the fraction of these GPUs that it deserves. If `gpu_type` is
+        None, it is the fraction of all CPUs or of all memory that the queue deserves, whichever is larger.
         """
         columns = [CPU, MEMORY] if gpu_type is None else [gpu_type]
         weights: FloatArray = (self._parts[columns] / np.maximum(self._ssn.total[columns, None], 1.0)).max(axis=0)
         return weights
 
     def _fault_of_all(self, ssn: Session) -> str:
-        """Return an error that stops the jobs of all queues, as in Volcano, or "" if there is none."""
+        """Return the first error in the queue tree, or "". With `queueFaultBlocksAll`, it stops all jobs."""
         if not ssn.limits.is_hierarchical:
             return ""
         if ROOT not in ssn.queues:
@@ -243,7 +243,8 @@ class Capacity(Plugin):
     def is_within_limit(self, queue: Queue, task: Task) -> bool:
         """Return whether the task fits the limits of the queue and its ancestors.
 
-        A task that only replaces the victims that were evicted for it also passes.
+        These limits exclude what is guaranteed to other queues. A task that only replaces the victims that were evicted
+        for it has to fit just the capabilities.
         """
         way = self._amounts.ways.get(queue.name)
         if task.devices is not None and self._devices.excess(self._ssn, self._amounts, queue, task) is not None:
@@ -267,7 +268,7 @@ class Capacity(Plugin):
         return self._parts
 
     def own(self) -> FloatArray:
-        """Return what queues deserve. It does not depend on what other queues request."""
+        """Return each queue's own share, which here is its deserved amount, whatever other queues request."""
         return self._limits.deserved
 
     @property
@@ -275,7 +276,7 @@ class Capacity(Plugin):
         return bool(self._guarantees.columns)
 
     def given(self) -> FloatArray:
-        """Return what queues deserve before it is scaled down for outages and other schedulers."""
+        """Return the deserved amounts before they are scaled down for outages and the pods of other schedulers."""
         return self._unscaled.deserved
 
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
@@ -300,7 +301,7 @@ class Capacity(Plugin):
         return why or self._guarantees.why(queue, task.job) or ""
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """Return what has to change before the queue takes the task, or None if any change may suffice."""
+        """Return a retry hint for a task that its queue has refused, or None to retry the task after any change."""
         if task.devices is not None and self._devices.excess(self._ssn, self._amounts, queue, task) is not None:
             return None
         if not self._is_open(queue) or queue.name not in self._amounts.ways:
@@ -316,7 +317,7 @@ class Capacity(Plugin):
         - In their main resource, the tasks fit the deserved amount of the queue, or of an ancestor up to
           `ancestorReclaimLevel`.
 
-        A resource that the tasks need in only one of their device alternatives counts too.
+        If the tasks' claims list alternative devices, it is enough that the conditions hold with one of these devices.
         """
         wanted = total_of([task.request.as_pending() for task in tasks])
         if self._is_entitled(queue, wanted):
@@ -325,7 +326,7 @@ class Capacity(Plugin):
         return any(self._is_entitled(queue, wanted | {column: most[column]}) for column in most if column not in wanted)
 
     def would_reclaim(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether the queue may reclaim these amounts, and another queue has such resources to spare."""
+        """Return whether the queue may reclaim `wanted`, and some other queue holds more of it than it deserves."""
         if not self._is_entitled(queue, wanted):
             return False
         least = request_of({column: self._amounts.least[column] for column in wanted})
@@ -351,8 +352,9 @@ class Capacity(Plugin):
         return [queue.row, *self._tree.near(queue, self._level)] if self._level else [queue.row]
 
     def claims(self, home: Queue, victim: Request) -> bool:
-        """Return whether a victim's queue could reclaim the victim's resources back, because they are within its
-        share.
+        """Return whether the queue `home`, if it lost a pod with the request `victim`, could reclaim for that pod.
+
+        That is so if the queue is open, and is within its limit and its deserved amount.
         """
         if not self._is_open(home) or home.name not in self._amounts.ways:
             return False
@@ -365,7 +367,7 @@ class Capacity(Plugin):
     # ------------------------------------------------------------------ admission
 
     def vote(self, job: Job) -> int:
-        """Permit a job if its minimum fits all limits beside the running jobs and those admitted before."""
+        """Vote to admit a job if its minimum fits all queue limits, on top of the running and the admitted jobs."""
         queue = job.queue
         assert queue is not None, "only attached jobs are asked about"
         fault = self._fault(queue)
@@ -391,7 +393,10 @@ class Capacity(Plugin):
         return REJECT
 
     def _why_not_admitted(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
-        """Explain a refused admission: by a capability, by others' guarantees, or by the size of the cluster."""
+        """Explain a refused admission by a capability, the guarantees of other queues, or the size of the cluster.
+
+        `row` is the queue or ancestor whose limit is exceeded, and `found` has the exceeded resources.
+        """
         why, excess = self._reasons.of_excess(queue, row, found, needs), dearest(found)
         if why is None and excess.name in self._column and excess.limit >= self._ssn.total[self._column[excess.name]]:
             return held_for_admitted()

@@ -15,12 +15,15 @@ if TYPE_CHECKING:
 
 
 class RetryHints:
-    """Builds retry hints. It outlives sessions, because a hint is measured against the amounts of later ones."""
+    """Builds the retry hints for the jobs that `capacity` refuses.
+
+    One instance serves all sessions, because later sessions evaluate a hint against their own amounts.
+    """
 
     _amounts: QueueAmounts
 
     def begin(self, ssn: Session, amounts: QueueAmounts, *, is_stopped: bool) -> None:
-        """Switch to the amounts of a new session. `is_stopped` says that one fault stops the jobs of all queues."""
+        """Switch to a new session's amounts. `is_stopped` means that an error in the queue tree stops all jobs."""
         self._amounts = amounts
         self._cluster = ssn.cluster
         self._column = ssn.space.index
@@ -36,13 +39,14 @@ class RetryHints:
         return None
 
     def of_job(self, row: int, excess: Excess) -> RetryHint:
-        """Return a hint for the excess that refused a job's admission, in the queue with this row."""
+        """Return a hint for a job that was not admitted, which is met when the queue in `row` has enough left."""
         column = self._column[excess.name]
         return RetryHint(partial(self._unclaimed, row, column), excess.asked, ("unclaimed", row, column))
 
     def of_queue(self) -> RetryHint:
-        """Return a retry hint that is met when a queue changes, or after any change while one fault stops all
-        queues.
+        """Return a hint that is met when a Queue object changes.
+
+        While an error in the queue tree stops all jobs, the hint is met after any change in the cluster.
         """
         cluster = self._cluster
         if self._is_stopped:

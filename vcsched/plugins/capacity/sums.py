@@ -1,7 +1,7 @@
 """What each queue of a tree holds together with its descendants, kept from session to session (spec 05 §8.8, §9.2).
 
-The queue table has the sums of a queue's own jobs. Here the amounts of a queue include those of its descendants. When a
-session opens, the sums of changed queues are recomputed; then each operation updates a queue and its ancestors.
+The queue table has only the sums of a queue's own jobs. When a session opens, the sums of the changed queues are
+recomputed from it. Each placement or eviction then updates a queue and its ancestors.
 """
 
 from math import isnan
@@ -27,7 +27,9 @@ UNKNOWN = -1.0
 class TreeUsage(SumLedger):
     """The usage of each queue of a tree together with its descendants, indexed [column][row].
 
-    `cells` is what the queues are charged, and `claims` is what their admitted jobs still lack, as in `QueueAmounts`.
+    - `cells`: what the queues hold, including pipelined pods.
+    - `claims`: what admitted jobs still lack of their minimums, minus what jobs hold beyond their minimums.
+
     The object is replaced when the tree changes.
     """
 
@@ -58,7 +60,7 @@ class TreeUsage(SumLedger):
         self.moved.clear()
 
     def of_all(self) -> list[float] | None:
-        """Return what all queues held together when the session opened, or None if the caller must add that up."""
+        """Return what all queues together held when the session opened, by column; None if that is not known."""
         held = [self._sums.of_all[column] for column in range(len(self.cells))]
         return None if isnan(sum(held)) else held
 

@@ -1,7 +1,8 @@
-"""A priority queue of the scheduling queues of a tree, made of one heap for each parent.
+"""Decides which Queue of a tree is served next, with one heap of child queues for each parent.
 
 At each level, the child that holds the smallest fraction of its deserved amount comes first, with all its descendants.
-So a department does not get everything just because it has many teams, or teams that hold nothing yet.
+For example, two departments are compared as wholes. So a department does not get everything just because it has many
+teams, or teams that hold nothing yet.
 
 Trying a job changes only the shares of the job's queue and of that queue's ancestors, so only these queues are
 reordered. A parent's heap is built when it is first needed.
@@ -26,9 +27,9 @@ IS_BRANCH = 8
 
 
 class TreeQueue:
-    """Hands out the waiting queues of a tree in order. Only the queue that was popped last may be pushed.
+    """A priority queue of the Queues of a tree that have waiting jobs. `push` accepts only the Queue popped last.
 
-    Queues that may not have jobs come last. These are parent queues, and queues without a valid place in the tree.
+    Queues that may not have jobs come last. These are parent queues, and queues that are not connected to the root.
     """
 
     def __init__(self, amounts: QueueAmounts, root: Queue | None, waiting: Collection[Queue]) -> None:
@@ -45,7 +46,7 @@ class TreeQueue:
         self._is_found = False
 
     def __len__(self) -> int:
-        """Return the size of the heap that has the next queue, which is 0 only if no queue is left."""
+        """Return 0 if no queue is left, and otherwise a positive number. It is not the total number of queues."""
         return len(self._next())
 
     def __bool__(self) -> bool:
@@ -96,7 +97,7 @@ class TreeQueue:
         return heap
 
     def _children(self, row: int) -> list[Entry]:
-        """Return the entries of a queue's children that are waiting or have a waiting descendant."""
+        """Return heap entries for the children of the queue in `row` that have waiting jobs, in or below them."""
         tree, inner = self._tree, []
         left = self._waiting & tree.rows_below[row]
         for queue in tree.below[row].inner:

@@ -31,9 +31,9 @@ Rest = list[float]  # what a queue still holds after the victims so far, one amo
 class Reclaim:
     """Decides which pods may be reclaimed under `capacity`, for one session.
 
-    - `level`: the number of ancestors whose deserved amounts count.
-    - `parts`: each queue's deserved amount of each GPU type, from `limits.with_parts`. A queue above that amount loses
-      pods to a queue below that amount.
+    - `level`: the argument `ancestorReclaimLevel`, which is the number of ancestors whose deserved amounts count.
+    - `parts`: the deserved amounts with an entry for each GPU type, from `limits.with_parts`. A queue that exceeds its
+      amount of a type loses pods to a queue that is below its own amount.
     """
 
     def __init__(self, ssn: Session, amounts: QueueAmounts, level: int, parts: FloatArray, crowding: Crowding) -> None:
@@ -70,7 +70,7 @@ class Reclaim:
             if not self._keeps_guarantee(task.request, queue.row, rest):
                 continue
             if self._is_undeserved(task.request, queue.row):
-                if self._spares_relatives(reclaimer, home, queue):
+                if self._is_spared_as_relative(reclaimer, home, queue):
                     continue
             elif not (
                 self._gives_way(reclaimer.request, task.request, queue.row, rest)
@@ -89,8 +89,11 @@ class Reclaim:
     def gang_victims(self, evictor: EvictionContext, candidates: Sequence[Task]) -> Victims:
         """Return the candidates that the gang actions may evict, and the plugin's vote.
 
-        `gangpreempt` may evict all of them. Otherwise a pod must be beyond its queue's deserved amount. Whether a pod
-        crowds a node pool is left to `victims`, which is then asked too.
+        `gangpreempt` may evict all of them. For `gangreclaim`, a pod's queue must hold more than it deserves, and must
+        keep its guarantee.
+
+        If the evictor lacks CPUs or memory in a node pool, only the guarantee is checked here. The method `victims`,
+        which is asked too, then decides whether a pod's queue takes too much of that pool.
         """
         if evictor.kind == "gangpreempt":
             return candidates, PERMIT
@@ -119,10 +122,9 @@ class Reclaim:
         return self._keeps_guarantee(request, row, rest) and self._has_surplus(request, row, rest)
 
     def owes(self, queue: Queue, request: Request) -> bool:
-        """Return whether a queue could lose a new pod with this request to reclaim.
+        """Return whether a pod with this request, if `queue` started it by reclaiming, could be reclaimed in turn.
 
-        The assumed reclaimer is the queue from which the pod's resources were just taken. So the reclaimer is assumed
-        to request some of the same resources.
+        The later reclaimer is assumed to be the pod that has just been evicted, and so to request the same resources.
         """
         amounts, row = self._amounts, queue.row
         if queue.name not in amounts.tree.paths:
@@ -164,7 +166,7 @@ class Reclaim:
         return rest
 
     def _keeps_guarantee(self, request: Request, row: int, rest: Rest) -> bool:
-        """Return whether the queue still has its guarantee after losing a pod with this request."""
+        """Return whether the queue in `row`, whose usage is `rest`, would keep its guarantee without `request`."""
         amounts = self._amounts
         for column, guarantee in enumerate(amounts.guarantee):
             due = guarantee[row]
@@ -175,7 +177,10 @@ class Reclaim:
         return True
 
     def _is_undeserved(self, request: Request, row: int) -> bool:
-        """Return whether the queue deserves none of the requested resources; `pods` counts if it is deserved."""
+        """Return whether the queue in `row` deserves none of the resources in `request`.
+
+        `pods` counts as a resource, so the result is False for a queue that deserves a number of pods.
+        """
         deserved, least = self._amounts.deserved, self._amounts.least
         for column, amount in request.items:
             if amount >= least[column] and deserved[column][row] >= least[column]:
@@ -185,9 +190,10 @@ class Reclaim:
     def _gives_way(self, reclaimer: Request, victim: Request, row: int, rest: Rest) -> bool:
         """Return whether the victim's queue holds more than it deserves of a resource that matters to the reclaimer.
 
-        If the victim's queue names GPU types, only the types that the reclaimer accepts count. Suppose that the queue
-        is within its deserved amount of one such type, and borrows another such type. Then the pods on the first type
-        are not evicted.
+        `row` is the victim's queue, and `rest` is its usage without the victims chosen so far.
+
+        If that queue's spec names GPU types, only the types that the reclaimer accepts count. For example, if the queue
+        is within its amount of A100s but borrows H100s, only its pods on H100s are evicted.
         """
         rivals, amounts = self._rivals, self._amounts
         common = rivals.common(reclaimer, victim) if victim.types is not None else []
@@ -202,7 +208,8 @@ class Reclaim:
     def _loses_type(self, reclaimer: Task, home: Queue, victim: Request, row: int, rest: Rest) -> bool:
         """Return whether the victim's queue must give up GPUs of some type to the reclaimer's queue, `home`.
 
-        That is so if the victim's queue holds more of the type than it deserves, and `home` is still owed that type.
+        That is so if the victim's queue holds more of the type than it deserves, and `home` stays within what it
+        deserves. `row` is the victim's queue, and `rest` is its usage without the victims chosen so far.
         """
         if not self._has_parts:
             return False
@@ -217,10 +224,10 @@ class Reclaim:
         return False
 
     def _crowds(self, reclaimer: Task, home: Queue, victim: Task, earlier: list[Task]) -> bool:
-        """Return whether a pod may be evicted because its queue takes too much of the node pool that the reclaimer
-        needs.
+        """Return whether `victim` may be evicted because its queue takes too much of a node pool's CPUs or memory.
 
-        The answer is False if the victim could then evict the reclaimer under the other rules.
+        The answer is False if the victim could then evict the reclaimer in turn. `home` is the reclaimer's queue, and
+        `earlier` has the victims that were chosen before.
         """
         if not self._crowding.gives_way(reclaimer, victim, earlier):
             return False
@@ -231,7 +238,10 @@ class Reclaim:
         return not any(held[c] > float(self._parts[c, home.row]) for c in self._rivals.common(pending, request))
 
     def _has_surplus(self, request: Request, row: int, rest: Rest) -> bool:
-        """Return whether the queue holds enough to lose a pod with this request to some reclaimer."""
+        """Return whether the queue in `row`, whose usage is `rest`, holds more than it deserves of a pod's resources.
+
+        Some reclaimer could then evict a pod with this request. An excess in one resource or GPU type suffices.
+        """
         if self._is_undeserved(request, row) or self._exceeds(request, row, rest):
             return True
         if not (self._has_parts and self._ssn.eviction_policy.protects):  # only then is `victims` always asked, too
@@ -239,14 +249,17 @@ class Reclaim:
         return any(c in self._rivals.columns.typed and rest[c] > float(self._parts[c, row]) for c, _ in request.items)
 
     def _exceeds(self, request: Request, row: int, rest: Rest) -> bool:
-        """Return whether the queue holds more than it deserves of some requested resource."""
+        """Return whether the queue in `row`, whose usage is `rest`, holds more than it deserves of a resource.
+
+        Only the resources that are both in `request` and named in the queue's spec are checked.
+        """
         deserved, named = self._amounts.deserved, self._amounts.named
         for column, amount in request.items:
             if amount > 0 and column != PODS and named[column][row] and rest[column] > deserved[column][row]:
                 return True
         return False
 
-    def _spares_relatives(self, reclaimer: Task, home: Queue, queue: Queue) -> bool:
+    def _is_spared_as_relative(self, reclaimer: Task, home: Queue, queue: Queue) -> bool:
         """Return whether to spare a pod although its `queue` deserves none of the pod's resources.
 
         The pod is spared if both conditions hold:
@@ -263,9 +276,13 @@ class Reclaim:
     def _ancestors(
         self, rests: dict[int, Rest], reclaimer: Task, task: Task, queue: Queue, home: Queue
     ) -> list[Rest] | None:
-        """Return what each ancestor of the victim's queue still holds, for the ancestors up to `ancestorReclaimLevel`.
+        """Check that the ancestors of the victim's `queue` also hold more than they deserve.
 
-        Return None if an ancestor holds no more than it deserves. The victim is then protected.
+        If one of them does not, the victim `task` is protected, and the result is None. Otherwise return the usage of
+        each checked ancestor, from which the caller subtracts the victim.
+
+        Ancestors are checked up to `ancestorReclaimLevel`. The root is skipped, and so is an ancestor that the
+        reclaimer's queue, `home`, has at the same level.
         """
         asked: list[Rest] = []
         tree = self._amounts.tree

@@ -13,7 +13,11 @@ _POLICY, _RULES = "deviceshare.SchedulePolicy", "deviceshare.GPUExclusiveRules"
 
 
 def read_settings(args: Arguments) -> Settings:
-    """Read the settings from the plugin's arguments. If two conflict, report the later one and turn it off."""
+    """Read the settings from the plugin's arguments.
+
+    Sharing by GPU memory, by GPU number and by vGPU exclude each other. If several are on, the first in this order
+    wins, and the others are reported and turned off.
+    """
     memory = args.bool(_MEMORY, False, about="Share cards by `volcano.sh/gpu-memory`.")
     number = args.bool(_NUMBER, False, about="Choose whole cards for `volcano.sh/gpu-number`.")
     vgpu = args.bool(_VGPU, False, about="Share cards by `volcano.sh/vgpu-number`, with HAMi-core or MIG.")
@@ -43,7 +47,10 @@ def read_settings(args: Arguments) -> Settings:
 
 
 def read_rules(args: Arguments) -> list[dict[str, str]]:
-    """Read the GPU exclusivity rules. Report and drop the entries that are not text, and the rules left empty."""
+    """Read `deviceshare.GPUExclusiveRules`: sets of labels such that two matching pods never share a vGPU card.
+
+    A label whose key or value is not a string is reported and dropped. A rule without labels is dropped too.
+    """
     args.declare(
         _RULES, "list", [], "Sets of labels. Two pods that have all labels of one set never share a vGPU card."
     )

@@ -1,7 +1,7 @@
-"""deviceshare: filters and scores nodes by their cards, chooses the cards, and writes them to the bind.
+"""deviceshare: filters and scores nodes by their cards, chooses the cards, and annotates the pod with them at bind.
 
-`resources.shared_gpus` tracks the cards and their use. It gets this plugin's `sharing` settings when the configuration
-is loaded.
+`resources.shared_gpus` tracks the cards and their use. That package gets this plugin's `sharing` settings when the
+configuration is loaded.
 """
 
 from typing import TYPE_CHECKING, override
@@ -53,7 +53,7 @@ class DeviceShare(Plugin):
         ssn.binding.add(self, self.annotations)
 
     def annotations(self, task: Task) -> dict[str, str] | None:
-        """Return the annotations of a pod's bind."""
+        """Return the annotations that record a pod's cards, to add when it is bound; None if it has no cards."""
         return None if task.cards is None else self._shared.annotations(task, self._now)
 
     @override
@@ -79,5 +79,8 @@ class DeviceShare(Plugin):
 
 
 def _await_config(task: Task) -> Fit | None:
-    """Hold back every pod with an extended resource, until the device configuration says which resources are shared."""
+    """Refuse every pod that requests an extended resource. This applies while the device ConfigMap is being read.
+
+    Until then it is not known which resources are shared.
+    """
     return None if task.form.limits is None else Fit.error("the device configuration of deviceshare is being read")

@@ -1,4 +1,4 @@
-"""The filter and score of deviceshare, and the ledger by which a placement takes its cards."""
+"""The filter and score of deviceshare, and the ledger that assigns cards to a pod when it is placed."""
 
 import math
 from typing import TYPE_CHECKING, Any, override
@@ -14,8 +14,8 @@ if TYPE_CHECKING:
 class CardRules:
     """The filter and score that evaluate nodes by their shared cards.
 
-    One instance is kept for each card chooser, because cached results last only while the same functions are
-    registered.
+    The plugin reuses one instance until `SharedDevices.chooser` is replaced. A new instance in each session would lose
+    the cached filter results and scores.
     """
 
     def __init__(self, shared: SharedDevices, weight: int) -> None:

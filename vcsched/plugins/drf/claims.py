@@ -1,10 +1,10 @@
 """Reclaim in a queue hierarchy: a queue below its *part* takes resources from queues above their parts.
 
-A queue's part is the amount of the cluster that is due to the queue (see `parts`). The queue's most important jobs fill
-the part first. Only the jobs that do not fit the part are victims.
+A queue's part is its fair share of the cluster (see `parts`). The queue's jobs fill the part in order of priority, the
+highest first. Only the jobs that do not fit the part can be victims.
 
-A more important victim would come back and preempt other jobs of its queue, perhaps a large gang. The queue could then
-fall so far below its part that it reclaims from a third queue.
+If a job of higher priority were evicted instead, it would then preempt other jobs of its own queue, perhaps a large
+gang. The queue could fall so far below its part that it reclaims from a third queue.
 """
 
 from collections.abc import Sequence
@@ -27,9 +27,10 @@ if TYPE_CHECKING:
 
 
 class Claims(Ledger):
-    """The reclaim rules of a queue hierarchy, for one session.
+    """The reclaim rules of the `drf` plugin in a queue hierarchy, for one session.
 
-    As a ledger, it learns of placements and evictions, and drops what it has cached about their queues.
+    It caches which priorities each queue can lose. It is a ledger so that a placement or eviction drops the entry of
+    the pod's queue.
     """
 
     def __init__(self, ssn: Session, parts: Parts) -> None:
@@ -62,21 +63,23 @@ class Claims(Ledger):
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
         """Return whether a queue may reclaim for these tasks.
 
-        The tasks must fit the part of the cluster that is due to the queue. Also, some queue must hold more than its
-        due of a resource that the tasks request.
+        The queue must stay within its fair share with the tasks. Also, some queue must hold more than its fair share of
+        a resource that the tasks request.
         """
         return self._parts.some_give(tasks) and self._surplus.may_reclaim(queue, tasks)
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Return the candidates that do not fit the part of the cluster that is due to their queue, and the plugin's
-        vote.
+        """Return the candidates that the reclaimer may evict, and the plugin's vote.
+
+        A queue's jobs fill its fair share in order of priority. A candidate qualifies if its job is beyond that share.
         """
         return self._surplus.victims(reclaimer, [task for task in candidates if self._is_beyond(task)])
 
     def most(self, queue: Queue, request: Request) -> float:
-        """Return the highest priority among the queue's jobs that do not fit the queue's due part of the cluster.
+        """Return the highest job priority that a queue can lose to reclaim, or minus infinity if it can lose no job.
 
-        Only the resources in `request` are checked. Return minus infinity if all jobs fit.
+        The queue's jobs fill its fair share in order of priority, and the jobs beyond the share can be lost. Only the
+        resources in `request` are checked.
         """
         highest = self._highest.get(queue.row)
         if highest is None:
@@ -105,9 +108,10 @@ class Claims(Ledger):
         return job is not None and job.queue is not None and job.priority <= self.most(job.queue, task.request)
 
     def _beyond(self, queue: Queue, column: int) -> float:
-        """Return the highest priority p such that the queue's jobs of priority p or more exceed its part of a resource.
+        """Return the highest job priority that a queue can lose because it exceeds its share of one resource.
 
-        Return minus infinity if the queue is within its part.
+        That is the highest p such that the jobs of priority p or more together exceed the share. Return minus infinity
+        if the queue is within its share.
         """
         held, due, least = self._terms[column]
         beyond = held[queue.row] - due[queue.row]

@@ -1,8 +1,9 @@
 """The hierarchy that queues describe in their annotations (spec 05 §6.2).
 
-`volcano.sh/hierarchy: root/eng/dev` is the path of a queue, `volcano.sh/hierarchy-weights: 1/2/8` has the weight of
-each step. The root always has weight 1, as have steps whose weight cannot be read or is below 1. If two queues give
-the same step different weights, the older queue decides. Jobs of queues without the annotation belong to the root.
+`volcano.sh/hierarchy: root/eng/dev` is the path of a queue, and `volcano.sh/hierarchy-weights: 1/2/8` has the weight of
+each element of that path. The root always has weight 1. A weight that cannot be read or is below 1 counts as 1. If two
+queues give the same element different weights, the older queue decides. Jobs of queues without the annotation belong to
+the root.
 """
 
 from collections.abc import Iterable
@@ -65,7 +66,7 @@ class Hierarchy:
 
 
 def steps(queue: Queue) -> Steps:
-    """Return the (name, weight) of each step in a queue's hierarchy path, below the root."""
+    """Return the (name, weight) of each element after the root in a queue's path, such as `root/eng/dev`."""
     said = queue.obj.metadata.annotations
     names = said.get(HIERARCHY, "").split("/")[1:]
     weights = said.get(HIERARCHY_WEIGHTS, "").split("/")[1:]

@@ -1,8 +1,10 @@
 """Tracks the jobs that lack resources, for each node of the queue hierarchy.
 
-A job lacks resources if there is no resource of which the job has its full request. Most jobs either run entirely or
-wait entirely, and the sums of their queue show what they hold. Only a job that holds some of its request can switch
-between saturated and unsaturated, as resources are used up and become free again.
+A job *lacks* resources if it holds less than its full request of every resource. The share of a tree node depends on
+whether such jobs could still get more (see `tree`).
+
+Most jobs either run entirely or wait entirely, and the sums of their queue describe them well enough. Only the jobs
+that hold some of their request have to be read one by one, so they are listed separately.
 """
 
 from typing import TYPE_CHECKING
@@ -12,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class Lacking:
-    """The jobs that lack resources, by node of the queue hierarchy and job key.
+    """The jobs that hold less than they request of every resource, by node of the queue hierarchy and job key.
 
     A job is listed under at most one tree node: in `partial` if it holds some resources, and in `idle` if it holds
     none.
@@ -24,15 +26,13 @@ class Lacking:
         self._node: dict[str, int] = {}
 
     def drop(self, key: str) -> int:
-        """Remove a job that lacks nothing or is gone. Return the tree node that it was listed under, or -1."""
+        """Remove the job with this key, if it is listed. Return the tree node that it was listed under, or -1."""
         node = self._node.pop(key, -1)
         if node >= 0 and self.partial[node].pop(key, None) is None:
             del self.idle[node][key]
         return node
 
     def put(self, node: int, job: Job, *, holds: bool) -> None:
-        """List a job that lacks resources under a tree node. The job must not be listed yet; `holds` says if it has
-        any.
-        """
+        """List a job under a tree node. `holds` says whether it holds any resources. It must not be listed already."""
         (self.partial if holds else self.idle)[node][job.key] = job
         self._node[job.key] = node

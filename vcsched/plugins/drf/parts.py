@@ -1,4 +1,4 @@
-"""Computes each queue's *part*: the amount of the cluster that is due to the queue in a hierarchy.
+"""Computes each queue's *part*: its fair share of the cluster in a queue hierarchy.
 
 A queue may reclaim up to its part, and can lose the pods beyond its part.
 
@@ -9,8 +9,8 @@ weight 1.
 Parts depend on requests and not on who holds the resources, so no eviction changes the parts. A queue that has
 reclaimed its part keeps the part. Evictions end when all queues have their parts.
 
-Pods cannot be divided, though. If ten users are due 0.4 pods each, four users get a whole pod. Users who already run a
-pod come first, so that no pod is evicted for an equally entitled pod.
+Parts are rounded to whole pods. For example, if ten queues are due 0.4 pods each, four of them get a whole pod. Queues
+that already run a pod are preferred, so that no pod is evicted for an equally entitled pod.
 """
 
 from collections.abc import Sequence
@@ -35,12 +35,13 @@ NEARLY = 1 - 1e-9
 
 
 class Parts:
-    """The part of the cluster that is due to each queue of a hierarchy, kept across sessions.
+    """Each queue's fair share of the cluster in a queue hierarchy, kept across sessions.
 
-    `due` is float64[C, rows], by row of the queue table. `due` is replaced by a new array in two cases:
+    `due` has the shares, by resource column and queue row. The victim search takes a new array as the sign that its
+    caches are outdated. So `due` is replaced in two cases:
 
     - Its values change.
-    - There is a change in which resources are overused. A resource is overused if some queue holds more than its part.
+    - A resource becomes overused or stops being so. Overused means that some queue holds more than its share.
     """
 
     def __init__(self) -> None:
@@ -73,9 +74,9 @@ class Parts:
             self.due, self._beyond = due, beyond
 
     def some_give(self, tasks: Sequence[Task]) -> bool:
-        """Return whether some queue has too much of a resource that these tasks request.
+        """Return whether some queue holds more than its fair share of a resource that `tasks` request.
 
-        "Too much" means that the queue held more than its due part of the cluster at the start of the session.
+        The answer is as of the start of the session.
         """
         return any(column in self._beyond for task in tasks for column, _ in task.request.items)
 
@@ -121,11 +122,11 @@ def divided(total: FloatArray, hierarchy: Hierarchy, nodes: IntArray, asked: Flo
             wanted += np.bincount(parent[level], wanted[level], len(parent))
         due[column, 0] = amount
         for level in levels:
-            due[column, level] = _poured(due[column], parent[level], wanted[level], weight[level])
+            due[column, level] = _divide_among_children(due[column], parent[level], wanted[level], weight[level])
     return due[:, inner:]
 
 
-def _poured(due: FloatArray, parent: IntArray, wanted: FloatArray, weight: FloatArray) -> FloatArray:
+def _divide_among_children(due: FloatArray, parent: IntArray, wanted: FloatArray, weight: FloatArray) -> FloatArray:
     """Divide what is `due` to each parent among its children, by weight and up to what each child has `wanted`.
 
     `parent`, `wanted`, `weight` and the result have one value for each child.
@@ -151,13 +152,13 @@ def _poured(due: FloatArray, parent: IntArray, wanted: FloatArray, weight: Float
 def in_whole_pods(
     hierarchy: Hierarchy, nodes: IntArray, pod: FloatArray, due: FloatArray, asked: FloatArray, held: FloatArray
 ) -> FloatArray:
-    """Round the amounts that are `due` to k queues to whole jobs, and return float64[k].
+    """Round the shares `due` of k queues to whole jobs, for one resource. Each array has one value for each queue.
 
-    These queues request more than is due to them. `pod` has the size of each queue's smallest job, and each amount is
-    rounded down to a multiple of that size.
+    All these queues have `asked` for more than their shares. `pod` has the size of each queue's smallest job, and each
+    share is rounded down to a multiple of that size.
 
-    The remainders below one tree node are pooled, and given out as whole jobs to queues below that tree node. Whatever
-    is still left joins the pool of the parent node.
+    The remainders below one tree node are pooled, and given out as whole jobs to the queues below that tree node.
+    Queues that have `held` such a further job come first. Whatever is still left joins the pool of the parent node.
     """
     count = np.floor(due / (pod * NEARLY))
     found = np.multiply(count, pod, out=np.zeros_like(due), where=count > 0)

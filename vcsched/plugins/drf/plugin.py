@@ -3,9 +3,9 @@
 With `enableHierarchy` the plugin also orders queues, by their shares in the hierarchy that their annotations describe.
 `pods` counts as a resource like any other here, so a job of many small pods has a large share.
 
-The queue order does not decide evictions, for two reasons. A tree node's share follows its smallest child, so the tree
-node may come first however much it holds. And a queue that has just lost a pod would be the next to take a pod.
-Instead, `reclaim` uses the part of the cluster that is due to each queue (see `parts`).
+`reclaim` compares each queue with a fixed fair share (see `parts`), and does not use the queue order. That has two
+reasons. In the order, a tree node is ranked by its child with the smallest share, so it may come first however much its
+other children hold. And a queue that has just lost a pod would move to the front, and take a pod back.
 """
 
 from collections.abc import Sequence
@@ -95,12 +95,12 @@ class Drf(Plugin):
     def richer(self, preemptor: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         """Return the candidates that the preemptor may evict, and PERMIT.
 
-        A candidate is allowed if its job, without the candidate, keeps at least the share that the preemptor's job
-        would get. Every candidate is subtracted from its job's share, whether it is allowed or not. So later candidates
-        of the same job see a smaller share.
+        A candidate is allowed if its job, without the candidate, keeps at least the dominant share that the preemptor's
+        job would get. Every candidate is subtracted from its job's share, whether it is allowed or not. So later
+        candidates of the same job see a smaller share.
 
-        A job's last pod is never a victim. Volcano does evict the last pod in a large cluster, where the share of a
-        single pod is within the tolerance of 0.
+        A job's last pod is never a victim. This differs from Volcano, which does evict the last pod in a large cluster,
+        because the share of one pod is then too small to tell from 0.
         """
         job = preemptor.job
         if job is None or not job.attached:
@@ -129,9 +129,10 @@ class Drf(Plugin):
         return self._pods_of[job.row] > 1
 
     def of_later_queues(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Return the candidates whose queue would still come after the reclaimer's after the eviction, and PERMIT.
+        """Return the candidates that the reclaimer may evict under Volcano's rule, and PERMIT.
 
-        Each candidate is considered alone.
+        A candidate is allowed if the reclaimer's queue would still come before the candidate's queue in the queue
+        order, after the reclaimer has replaced the candidate. Each candidate is considered alone.
         """
         job = reclaimer.job
         if job is None or job.queue is None:

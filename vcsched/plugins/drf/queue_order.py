@@ -1,8 +1,8 @@
-"""A priority queue of the queues of a hierarchy.
+"""Decides which Queue of a hierarchy is served next, with one heap for each tree node.
 
-Placing a job of one queue changes the shares of the queue's ancestors, and so the position of the queue's siblings. A
-single heap of all queues would not notice that. Its order would then depend on the jobs that were tried and failed. But
-sessions skip such jobs once the jobs are blocked (spec 04 §13 no. 3).
+Placing a job changes the shares of its queue's ancestors, and so moves all other queues below these ancestors too. A
+single heap of all queues would not notice that. Its order would then depend on which jobs were tried without success.
+That must not matter, because sessions skip such jobs once they are blocked (spec 04 §13 no. 3).
 """
 
 from collections.abc import Collection
@@ -16,13 +16,12 @@ if TYPE_CHECKING:
 
 
 class HierarchyQueue:
-    """A priority queue of scheduling queues, ordered by their current shares in the hierarchy and then by age.
+    """A priority queue of Queues, ordered by their current shares in the hierarchy and then by age.
 
     Each tree node has a heap. The heap holds the tree node's own queues, and the first queue below each child.
 
-    After a pop, the ancestors of the popped queue stay out of their parents' heaps until the next pop. So the shares of
-    these ancestors may change in the meantime. If any other share changes, as when a resource runs out, all heaps are
-    rebuilt.
+    Between two pops, the caller may place jobs of the popped queue. That changes the shares of its ancestors, which are
+    reordered at the next pop. If any other share changes, as when a resource runs out, all heaps are rebuilt.
     """
 
     def __init__(self, tree: ShareTree, queues: Collection[Queue]) -> None:

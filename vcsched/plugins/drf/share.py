@@ -1,5 +1,4 @@
-"""The dominant share: the part of the cluster that a job holds, in the resource where this is largest (spec 05
-§6.1)."""
+"""Computes a job's dominant share: the largest fraction that it holds of any resource of the cluster (spec 05 §6.1)."""
 
 from typing import TYPE_CHECKING
 
@@ -17,10 +16,10 @@ Amounts = list[float]
 
 
 class Shares:
-    """Computes the dominant shares of jobs in one session, always from what a job is charged at that moment."""
+    """Computes the dominant shares of jobs in one session, always from what a job holds at that moment."""
 
     def __init__(self, space: Space, total: FloatArray, charged: Cells) -> None:
-        """Take the cluster's `total` (float64[C]), and the job table's column of what each job is `charged`."""
+        """Take the cluster's size, `total`, by column, and what each job holds, `charged`, by column and job row."""
         has = [(c, have) for c, have in enumerate(total.tolist()) if have >= tolerance(space.names[c])]
         has = [(c, have) for c, have in has if not is_typed(space.names[c])]
         self.columns = [c for c, _ in has]
@@ -39,7 +38,7 @@ class Shares:
         return share
 
     def amounts(self, job: Job) -> Amounts:
-        """Return a copy of the amounts that a job is charged."""
+        """Return a copy of what a job holds, with one amount for each resource in `columns`."""
         row = job.row
         return [cells[row] for cells, _ in self._terms]
 

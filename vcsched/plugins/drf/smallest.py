@@ -1,4 +1,6 @@
-"""The smallest amount with which any job of a queue can start. A queue's part of the cluster is a multiple of it.
+"""Finds the smallest amount of a resource with which any job of a queue can start.
+
+`parts` rounds each queue's fair share to a multiple of this amount.
 
 Walking the jobs of all changed queues would take longer than dividing the cluster. So each job's starting amount is
 cached by its row, and only the jobs that have changed are read.
@@ -36,7 +38,7 @@ class Smallest:
             self._note(ssn, list(ssn.jobs.values()))
 
     def end(self, ssn: Session) -> None:
-        """End a session: remember its changed jobs for the next one, because jobs that lost pods request less."""
+        """End a session. Remember its changed jobs, so that the next session reads their requests again."""
         self._changed = list(ssn.touched.values())
 
     def _note(self, ssn: Session, jobs: list[Job]) -> None:
@@ -50,8 +52,9 @@ class Smallest:
         self._queue_of[rows] = list(queues.values())
 
     def of(self, ssn: Session, column: int) -> FloatArray:
-        """Return, by queue row, the smallest amount of a resource with which a job starts; infinity if no job requests
-        it.
+        """Return, by queue row, the least amount of a resource that any job of the queue needs to start.
+
+        The value is infinity if no job of the queue requests the resource.
         """
         n, least = ssn.job_table.n, np.full(ssn.queue_table.n + 1, np.inf)  # the last for jobs without a queue
         np.minimum.at(least, self._queue_of[:n], self._starts[column, :n])

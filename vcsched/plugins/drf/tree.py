@@ -1,14 +1,17 @@
 """Dominant shares in a queue hierarchy (spec 05 §6.2).
 
+A job is *saturated* if it can get no more: it has its full request of some resource, or holds a resource that is used
+up. A tree node is saturated if all jobs below it are.
+
 A tree node's amounts are the sum over its children. Saturated children count in full. Unsaturated children are first
 scaled down to the smallest share among them. The root's share is never needed.
 
-The sums of the queues are known, so only jobs that hold some but not all of their request are read one by one (see
-`lacking`). An operation marks its job as changed. The tree nodes above that job are recomputed when queues are next
-compared.
+The queue table has the sums of the queues, so only jobs that hold some but not all of their request are read one by one
+(see `lacking`). A placement or eviction marks its job as changed. The tree nodes above that job are recomputed when
+queues are next compared.
 
-Amounts are whole numbers until they are scaled, and scaled amounts are added in row order. So equal shares are equal to
-the last bit, whatever operations led to them.
+Amounts are whole numbers until they are scaled, and scaled amounts are added in a fixed order. So rounding errors do
+not depend on earlier placements, and equal shares compare as exactly equal.
 """
 
 from collections.abc import Sequence
@@ -114,9 +117,10 @@ class ShareTree(SumLedger):
     # ------------------------------------------------------------------ questions
 
     def compare(self, a: Queue, b: Queue) -> int:
-        """Compare two queues along their hierarchy paths; the result is negative if a comes first.
+        """Compare two queues along their hierarchy paths. The result is negative if `a` comes first.
 
-        At each step where the paths differ, the unsaturated tree node comes first, and then the smaller weighted share.
+        Where the paths differ, a tree node with a job that could still get more resources comes first. Next, the tree
+        node with the smaller ratio of share to weight does. On a tie, the next level down decides.
         """
         if not self._is_current:
             self.refresh()
@@ -136,7 +140,7 @@ class ShareTree(SumLedger):
         return answer < 0 if answer else (a.created, a.name) < (b.created, b.name)
 
     def compare_after(self, a: Queue, b: Queue, trial: Trial) -> int:
-        """Compare two queues as if these tasks were placed or evicted."""
+        """Compare two queues like `compare`, as if the tasks in `trial` were placed (1) or evicted (-1)."""
         self._try(trial, 1.0)
         self._trial = trial
         try:
@@ -164,11 +168,11 @@ class ShareTree(SumLedger):
         if scarce != self._scarce:
             self._scarce = scarce
             self._stale.update([node for node, jobs in enumerate(self._lacking.partial) if jobs])
-        for node in self._ways_up():
+        for node in self._stale_with_ancestors():
             self._combine(node)
         self._stale = set()
 
-    def _ways_up(self) -> list[int]:
+    def _stale_with_ancestors(self) -> list[int]:
         """Return the tree nodes that have changed and their ancestors except the root, with children before parents."""
         parent = self.hierarchy.parent
         found: set[int] = set()
@@ -179,9 +183,9 @@ class ShareTree(SumLedger):
         return sorted(found, reverse=True)
 
     def _look_at(self, key: str, job: Job) -> None:
-        """Update the entry of a changed job in `_lacking`, and mark the job's tree node as stale.
+        """Update whether a changed job is listed as lacking resources, and mark its tree node for recomputation.
 
-        A job gets no entry in two cases:
+        The job is not listed in `_lacking` in two cases:
 
         - The job has its full request of some resource.
         - The job holds a resource that the cluster does not have.
@@ -200,7 +204,7 @@ class ShareTree(SumLedger):
         self._lacking.put(node, job, holds=any(held[column] != 0 for column in self._columns))
 
     def _held_by(self, job: Job) -> list[float]:
-        """Return what a job is charged, by resource column, including the tasks of the current trial."""
+        """Return what a job holds, by resource column, after the changes that `compare_after` is assuming."""
         row = job.row
         held = [cells[row] for cells in self._held]
         for task, placed in self._trial:
@@ -224,9 +228,9 @@ class ShareTree(SumLedger):
         return held
 
     def _combine(self, node: int) -> None:
-        """Recompute the amounts, share and saturation of one tree node from its jobs and its children."""
+        """Recompute a tree node's amounts and share, and whether any job below it could still get more resources."""
         alloc = self._held_by_queues(node)
-        hungry = self._hungry(node)
+        hungry = self._unsaturated_jobs(node)
         is_full = not hungry and not self._lacking.idle[node]
         least = min([1.0, *[share for share, _ in hungry]]) if hungry else 1.0
         below = self.hierarchy.children[node]
@@ -250,10 +254,10 @@ class ShareTree(SumLedger):
         self.share[node] = self._dominant(alloc)
         self.saturated[node] = is_full
 
-    def _hungry(self, node: int) -> list[tuple[float, list[float]]]:
-        """Return the share and amounts of each unsaturated job of a tree node that holds part of its request.
+    def _unsaturated_jobs(self, node: int) -> list[tuple[float, list[float]]]:
+        """Return (dominant share, held amounts) for each job of a tree node that is partly placed and could get more.
 
-        A job that holds a resource which is used up counts as saturated.
+        A job cannot get more if it holds a resource that is used up.
         """
         found: list[tuple[float, list[float]]] = []
         jobs = self._lacking.partial[node]

@@ -27,7 +27,7 @@ class Conversation:
         self.has_begun = self.has_ended = self._is_announced = False
 
     def ignores(self, missing: NoAnswer) -> bool:
-        """Return whether to continue without an answer, as if the extender were not configured."""
+        """Return whether to go on without the extender, because a call has failed and `extender.ignorable` is set."""
         return self.is_ignorable and not missing.is_pending
 
     def begin(self) -> None:
@@ -41,7 +41,7 @@ class Conversation:
                 self.endpoint.tell(self.verbs["onSessionOpen"], None, self.documents.session)
 
     def end(self) -> None:
-        """Send `onSessionClose` if the session was announced."""
+        """End the conversation. Send `onSessionClose`, unless `begin` was never called or skipped `onSessionOpen`."""
         self.has_ended = True
         if self._is_announced and "onSessionClose" in self.verbs:
             self.endpoint.tell(self.verbs["onSessionClose"], None, dict)
@@ -54,8 +54,9 @@ class Conversation:
         return self.ask(verb, shape, [(key, body)])[0]
 
     def tell[T](self, verb: str, shape: type[T] | None, body: Body) -> T | NoAnswer | None:
-        """Send a notification if the verb is configured, and return its answer. After the session's end, send
-        nothing.
+        """Send a notification to the extender, and return its answer, decoded as the type `shape`.
+
+        Send nothing and return None if the verb is not configured, or if the session has ended.
         """
         if verb not in self.verbs or self.has_ended:
             return None

@@ -1,6 +1,7 @@
 """Calls an extender without ever holding up a session for long (spec 06 §8.2).
 
-The extender is in one of three states:
+A *question* here is a call whose answer the scheduler needs, as opposed to a notification. The extender is in one of
+three states:
 
 - *Quick*: the extender answers within `wait_s`, and the session waits for each answer. So the extender sees every
   placement before the next question, as with Volcano.
@@ -46,7 +47,8 @@ PENDING = NoAnswer("waits for the extender's answer", is_pending=True)
 class Endpoint:
     """The connection to one extender: its running calls, and whether it is quick, slow or down.
 
-    Only the session thread uses this object. With `blocks`, every call is made and waited for.
+    A session waits up to `wait_s` for an answer, and a slower call continues in the background. With `blocks`, the
+    session waits for every call, as in Volcano. Only the session thread uses this object.
     """
 
     def __init__(self, prefix: str, timeout_s: float, wait_s: float, *, blocks: bool) -> None:
@@ -69,7 +71,7 @@ class Endpoint:
         return bool(self._running) and not self._is_quick
 
     def collect(self, now: float) -> bool:
-        """Process the calls that have finished, and return whether any question may now have a different result."""
+        """Process the finished background calls. Return whether asking again may now give a different result."""
         before, self._now = (self._has_answered, self._down, self._pause.lasts(self._now)), now
         has_news = False
         for call in [call for call in self._running if call.done.is_set()]:
@@ -84,7 +86,11 @@ class Endpoint:
         return has_news or before != (self._has_answered, self._down, self._pause.lasts(now))
 
     def ask[T](self, verb: str, shape: type[T], questions: Sequence[tuple[Hashable, Body]]) -> list[T | NoAnswer]:
-        """Ask questions in parallel. Each has a key by which a later session finds its answer."""
+        """Call a verb once for each of `questions`, in parallel. Return the answers, decoded as the type `shape`.
+
+        A question is a pair of a key and a function that builds the request body. If an answer is late, the result is
+        `PENDING`, and a later call with the same key gets the answer.
+        """
         if self._is_quick:  # a question must not overtake the notices of an earlier session
             self._wait_for({call: None for call, question in self._running.items() if question is None})
         calls: list[Call | NoAnswer] = []
@@ -114,9 +120,9 @@ class Endpoint:
         return result
 
     def check(self) -> NoAnswer | None:
-        """Return None if the extender is known to be reachable.
+        """Return None if the extender is known to be reachable, and otherwise the reason why calls get no answer.
 
-        Otherwise probe it with a request that has no verb, and return why there is no answer.
+        In the second case, also send a probe to the URL prefix, if one is due.
         """
         if self._has_answered:
             return None

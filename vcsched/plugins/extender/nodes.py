@@ -1,7 +1,8 @@
 """The verbs `predicate` and `prioritize`: what the extender says about the nodes for one pod (spec 06 §8.3).
 
-The protocol has one call for each node. So the extender is asked before the search, only about nodes that all other
-filters accept, the best first, and only until enough have passed. The filter and the score then look the answers up.
+`predicate` takes one HTTP call for each node, so as few nodes as possible are sent. Before a pod's node search, the
+extender is asked about the nodes that all other filters accept. The best nodes go first, and the calls stop when enough
+have passed. During the search, the filter and the score only look up the answers.
 """
 
 from collections.abc import Hashable
@@ -29,9 +30,11 @@ _NOT_ASKED = Fit(UNRESOLVABLE, "node(s) that the extender was not asked about")
 class _Answers(NamedTuple):
     """The extender's answers about one pod.
 
-    - `fits`: the extender's filter result by node row, or None if the filter accepts all nodes.
+    - `fits`: by node row, why the extender refuses the node, or None if it accepts the node. The whole field is None if
+      the extender's filter does not apply.
     - `could_fit`: a mask of the rows that no other filter refused. If no node passes, only these rows get the reason
       "the extender was not asked".
+    - `scores`: the extender's scores, by node name.
     """
 
     fits: dict[int, Fit | None] | None
@@ -85,7 +88,7 @@ class NodeAnswers:
         return None
 
     def _best_first(self, talk: Conversation, ask: Ask, rows: IntArray) -> list[int]:
-        """Order rows as the search would choose among them: the nominated node, idle ones, and then by score."""
+        """Order node rows as the search would: the nominated node, then nodes with idle resources, then by score."""
         if len(rows) < 2:
             return [int(row) for row in rows]
         search, nominated = talk.ssn.search, talk.ssn.nodes.get(ask.task.nominated)
@@ -96,9 +99,9 @@ class NodeAnswers:
     def _filter(
         self, talk: Conversation, task: Task, rows: list[int], fits: dict[int, Fit | None], enough: int
     ) -> NoAnswer | None:
-        """Ask the extender about these nodes in batches, until `enough` have passed, and add its answers to `fits`.
+        """Ask the extender about the nodes in `rows` in batches, until `enough` have passed. Add its answers to `fits`.
 
-        Return the error if a whole batch has failed, a pending answer if there is one, and otherwise None.
+        Return the error if a whole batch has failed, `PENDING` if an answer is still to come, and otherwise None.
         """
         passed, pending = 0, None
         for start in range(0, len(rows), PARALLEL):
@@ -147,7 +150,7 @@ class NodeAnswers:
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
         """Filter out the nodes that the extender has refused, and the nodes that it was not asked about.
 
-        Without the second rule, a pod could be evicted on a node that the extender would then refuse.
+        If unasked nodes passed, a victim could be evicted on a node that the extender would then refuse.
         """
         answers = self._of.get(ask.task.uid)
         if answers is None or answers.fits is None:

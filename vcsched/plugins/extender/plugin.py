@@ -1,8 +1,8 @@
 """The extender plugin, which registers each configured verb at its extension point (spec 06 §8).
 
-A job whose answer is missing waits, unless the call has failed and the extender is ignorable. Waiting jobs are retried
-when an answer arrives. Jobs that the extender has refused are retried every `RETRY_S` seconds, since its answer may
-change. Trials and replays make no calls.
+A job waits while the extender's answer about it is missing, and is retried when an answer arrives. If the call has
+failed and `extender.ignorable` is set, the job goes on without the answer. A job that the extender has refused is
+retried every `RETRY_S` seconds, because the answer may change. Trials and replays make no calls.
 """
 
 from collections.abc import Hashable, Sequence
@@ -121,7 +121,7 @@ class Extender(Plugin):
     # ------------------------------------------------------------------ pods
 
     def is_managed(self, pod: Pod) -> bool:
-        """Return whether the extender is asked about a pod."""
+        """Return whether the extender is asked about a pod, according to `extender.managedResources`."""
         managed = self._managed
         return not managed or any(
             not (managed.isdisjoint(container.resources.requests) and managed.isdisjoint(container.resources.limits))
@@ -132,7 +132,8 @@ class Extender(Plugin):
     def shape_key(self, pod: Pod) -> Hashable:
         """Return the key of the pod's job if the extender filters or scores nodes for the pod, or else None.
 
-        The extender may decide by anything, so its answers must not be shared between jobs.
+        The key gives each job its own shapes, so that jobs do not share cached filter results. The extender may decide
+        by any property of a job.
         """
         return (
             (podflags.job_key(pod) or podflags.bare_group_name(pod))
@@ -144,9 +145,7 @@ class Extender(Plugin):
         return self.is_managed(ask.task.pod)
 
     def examine(self, task: Task) -> Fit | None:
-        """Fetch the extender's answers before a task's node search. Return an error if the task has to wait, or
-        None.
-        """
+        """Fetch the extender's answers before a task's node search. Return an error if it must wait, or None."""
         talk = self._talk
         if not self.is_managed(task.pod):
             return None
@@ -210,10 +209,9 @@ class Extender(Plugin):
         return is_ready
 
     def unless_unready(self, evictor: Task, candidates: Sequence[Task]) -> Sequence[Task]:
-        """Return the candidates, or no candidates if the extender has called the evictor's job unready.
+        """Return the candidates, or none of them if the extender's `jobReady` keeps the evictor's job from starting.
 
-        This concerns a job that had all its nodes when the extender called it unready. Such a job would otherwise evict
-        for ever.
+        Such a job had nodes for its whole minimum, so victims would not help it. It would keep evicting for ever.
         """
         return () if evictor.job in self._unready else candidates
 

@@ -64,9 +64,10 @@ def decode[T: msgspec.Struct](answer: bytes, shape: type[T]) -> T:
 
 
 def _fields(value: Any, shape: type[msgspec.Struct]) -> Any:
-    """Return a JSON object with only the fields of `shape`, under their exact names.
+    """Return a copy of a JSON object that has only the fields of `shape`, with the keys in the case that `shape` uses.
 
-    A value that is not an object is returned unchanged, for `msgspec.convert` to refuse; null becomes {}.
+    A null becomes {}. Any other value that is not an object is returned unchanged, so that `msgspec.convert` refuses
+    it.
     """
     if not isinstance(value, dict):
         return {} if value is None else value

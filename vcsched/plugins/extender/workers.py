@@ -1,4 +1,4 @@
-"""Threads that make HTTP calls, so that the session thread can stop waiting for one."""
+"""Worker threads that make the HTTP calls to an extender, so that the session thread need not wait for a slow call."""
 
 import queue
 import threading
@@ -43,8 +43,8 @@ class Call:
 class Workers:
     """A pool of up to `most` threads that make calls in the order of submission.
 
-    They are daemon threads and end when idle, so neither a reload nor the end of the process has to wait for a call, as
-    it would with `ThreadPoolExecutor`.
+    The threads are daemon threads, and end when idle. So, unlike with `ThreadPoolExecutor`, neither a reload nor the
+    end of the process has to wait for a call.
     """
 
     def __init__(self, most: int, timeout_s: float) -> None:

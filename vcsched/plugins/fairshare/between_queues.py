@@ -1,6 +1,9 @@
-"""History between queues: weights for `proportion`, an order for `capacity`, and the minimum runtime (spec 11 B).
+"""Lets the past usage of whole queues affect how the cluster is shared between them (spec 11 B).
 
-A queue's history is the largest fraction of the cluster that it has used of a followed resource.
+With `proportion`, past usage changes the queues' weights, and a minimum runtime protects pods from the reclaim that
+follows. Without `proportion`, it changes the order in which queues borrow.
+
+A queue's past usage is the fraction of the cluster that it has used, in the tracked resource where that is largest.
 """
 
 import math
@@ -28,7 +31,8 @@ _REFRESH_S = 60.0  # new weights make proportion divide the cluster again
 class QueueHistory:
     """Lets the past usage of queues change their weights, their order, and which of their pods may be reclaimed.
 
-    `fractions` (of the cluster, recently used) and the adjusted `weights` are indexed by row of the queue table.
+    `fractions` has the fraction of the cluster that each queue has used recently, and `weights` has the adjusted
+    weights. Both are by queue row.
     """
 
     _ssn: Session
@@ -73,7 +77,8 @@ class QueueHistory:
     def first(self, a: Queue, b: Queue) -> int:
         """Compare two queues so that the one that has used less, relative to its weight, borrows first.
 
-        Return 0 unless both have the same priority and both hold what they deserve.
+        Return 0, which leaves the order to other plugins, if the priorities differ or a queue is below what it
+        deserves.
         """
         if a.priority != b.priority or self._is_owed(a) or self._is_owed(b):
             return 0
@@ -88,10 +93,9 @@ class QueueHistory:
         return any(due) and all(held[row] < amount for held, amount in zip(table.charged, due, strict=True) if amount)
 
     def old_enough(self, evictor: Any, candidates: Sequence[Task]) -> Sequence[Task]:
-        """Return the candidates that reclaim may evict.
+        """Return the candidates that reclaim may evict: the pods that have run for `fairshare.minRuntime`.
 
-        A pod must have had its minimum runtime. The exception is a pod whose queue would exceed its share even if past
-        usage did not count.
+        A younger pod may be evicted too if its queue would exceed its share even if past usage did not count.
         """
         if isinstance(evictor, EvictionContext) and not evictor.kind.endswith("reclaim"):
             return candidates

@@ -1,6 +1,7 @@
-"""The ledger of use over time: for each account, the integral of an amount with exponential decay (spec 11 D).
+"""Records resource usage over time: an amount times the seconds it was held, with exponential decay (spec 11 D).
 
-The step for a constant amount is exact for any length of time, so an account is updated only when its amount changes.
+While an amount stays constant, the decayed usage at any later time follows from an exact formula. So an account is
+updated only when its amount changes.
 """
 
 import math
@@ -15,7 +16,7 @@ Key = tuple[str, str, str]
 
 
 def is_user(tenant: str) -> bool:
-    """Return whether a tenant is a user. Only the accounts of namespaces count for the queue."""
+    """Return whether a tenant name stands for a user (`namespace/user`) rather than for a whole namespace."""
     return "/" in tenant
 
 
@@ -35,7 +36,8 @@ class Account:
 class UsageLedger:
     """The history of resource usage, with exponential decay.
 
-    `accounts[queue][tenant][resource]` has each tenant's usage, and `capacity` the same integral of the cluster's size.
+    `accounts[queue][tenant][resource]` has the usage of each tenant, which is a namespace or a user.
+    `capacity[resource]` has the usage that the whole cluster would add up to if it were always full.
     """
 
     def __init__(self, half_life_s: float, now: float) -> None:
@@ -47,8 +49,9 @@ class UsageLedger:
 
     @property
     def horizon_s(self) -> float:
-        """The usage that holding one unit for ever adds up to. Dividing a usage by this value gives an average
-        amount.
+        """The decayed usage, in seconds, that results from holding an amount of 1 for ever.
+
+        Divide a usage by this value to get the average amount held.
         """
         return self.half_life_s / math.log(2)
 
@@ -73,8 +76,9 @@ class UsageLedger:
         return min(self.used(key, now) / capacity, 1.0) if capacity > 0 else 0.0
 
     def hold(self, key: Key, more: float, now: float) -> None:
-        """Add `more`, which may be negative, to what a tenant holds from now on. A namespace counts for its queue
-        too.
+        """Add `more`, which may be negative, to the amount that the account `key` holds from now on.
+
+        For a namespace, the account of the whole queue changes too.
         """
         for account in self._settled(key, now):
             account.amount += more
@@ -87,8 +91,8 @@ class UsageLedger:
     def set_capacity(self, resource: str, total: float, now: float) -> None:
         """Record the cluster's current total of a resource.
 
-        The first total is assumed to have lasted for ever. Otherwise the first minutes of a ledger would weigh as much
-        as hours.
+        The first total is assumed to have lasted for ever. Otherwise, just after the start, a few minutes of usage
+        would make up as large a fraction of the cluster as hours of usage do later.
         """
         account = self.capacity.get(resource)
         if account is None and total > 0:
@@ -98,14 +102,17 @@ class UsageLedger:
             account.used, account.at, account.amount = self.value(account, now), now, total
 
     def restart(self, half_life_s: float, now: float) -> None:
-        """Continue under a possibly different half-life. Past usage is kept, and all held amounts are reset to 0."""
+        """Continue after a configuration reload, which may have changed the half-life.
+
+        Past usage is kept. The amounts that are currently held are reset to 0, so the caller must count them again.
+        """
         for _, account in self.entries():
             account.used, account.at, account.amount = self.value(account, now), now, 0.0
         if half_life_s != self.half_life_s:
             self.half_life_s, self.capacity = half_life_s, {}
 
     def prune(self, now: float) -> None:
-        """Drop the accounts that hold nothing and have decayed."""
+        """Drop the accounts that hold nothing, and whose past usage has decayed to almost 0."""
         for (queue, namespace, resource), account in self.entries():
             if not account.amount and self.value(account, now) < _NEGLIGIBLE:
                 of_queue = self.accounts[queue]

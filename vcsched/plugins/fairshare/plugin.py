@@ -1,6 +1,7 @@
-"""The fairshare plugin: the order of namespaces and users inside a queue, and the gate at admission (spec 11 A).
+"""The fairshare plugin, which orders the namespaces and users inside a queue by their past usage (spec 11 A).
 
-The ledger and its storage outlast a reload of the configuration. `between_queues` uses the same ledger for queues.
+It can also refuse to admit the jobs of a namespace that holds its fair share already. The usage history survives a
+reload of the configuration. `between_queues` uses the same history to compare whole queues.
 """
 
 import logging
@@ -111,8 +112,9 @@ class FairShare(Plugin):
             ssn.metrics.namespaces.show(gauges)
 
     def awaits_history(self, task: Task) -> Fit:
-        """Refuse every pod while the stored history is still being read, so that a restart does not change the
-        order.
+        """Refuse every pod while the stored usage history is being read after a restart.
+
+        Otherwise the first sessions would order jobs as if nobody had used anything.
         """
         return Fit.error("the scheduler is reading the fairshare history")
 
@@ -170,7 +172,10 @@ class FairShare(Plugin):
     # ------------------------------------------------------------------ admission
 
     def vote(self, job: Job) -> int:
-        """Reject a job that requests the queue's counted resource while its namespace already holds its fair share."""
+        """Reject a job's admission if its namespace already holds its fair share of the queue; otherwise abstain.
+
+        Only the resource that `fairshare.resourceKey` names counts. A job that does not request it is never rejected.
+        """
         queue, ssn = job.queue, self._ssn
         if queue is None or not self._settings.covers(queue.name):
             return ABSTAIN

@@ -1,4 +1,7 @@
-"""The arguments of the fairshare plugin (spec 11 A2). Volcano's are strings; numbers and booleans are read too."""
+"""The arguments of the fairshare plugin (spec 11 A2).
+
+Volcano expects all values as strings. Here plain numbers and booleans are accepted too.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -54,7 +57,7 @@ class Settings:
         return self._keys.get(queue, self._key)
 
     def weights_of(self, queue: str) -> dict[str, float]:
-        """Return the weight of each resource in the sum that orders the tenants of a queue."""
+        """Return the weight of each resource in the usage by which a queue's namespaces and users are ordered."""
         return self._weights if self._weights and queue not in self._keys else {self.key_of(queue): 1.0}
 
 

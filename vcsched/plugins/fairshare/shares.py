@@ -1,4 +1,4 @@
-"""The two divisions of the fairshare plugin: max-min shares, and weights of queues that follow their history."""
+"""The two formulas of the fairshare plugin: max-min fair shares, and queue weights adjusted for past usage."""
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
@@ -24,7 +24,11 @@ def max_min[K](total: float, needs: Mapping[K, float], weights: Mapping[K, float
 
 
 def with_history(weights: FloatArray, fractions: FloatArray, history_weight: float) -> FloatArray:
-    """Return the queues' weights, adjusted for the `fractions` of the cluster that they used recently (spec 11 B3)."""
+    """Return the queues' weights, adjusted for the `fractions` of the cluster that they used recently (spec 11 B3).
+
+    A queue that has used more than its weight's share gets a lower weight, and one that has used less gets a higher
+    weight. `history_weight` sets how strong that effect is.
+    """
     if not weights.any():
         return weights
     part = weights / weights.sum()

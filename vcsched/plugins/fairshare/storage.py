@@ -1,6 +1,6 @@
-"""The ledger in a ConfigMap (spec 11 A7).
+"""Stores the fairshare usage history in a ConfigMap, so that it survives a restart (spec 11 A7).
 
-The key `state.json` has Volcano's format, so that the history survives a change of scheduler in both directions. The
+The key `state.json` has Volcano's format, so that the history also survives a switch from Volcano or back to it. The
 key `vcsched.json` has all resources, and a format version. Nothing is written before the ConfigMap has been read.
 """
 
@@ -53,7 +53,7 @@ class _OwnState(_Versioned, rename="camel", omit_defaults=True):
 
 
 class Storage:
-    """Reads the ConfigMap once into a ledger, and writes it while the ledger changes."""
+    """Reads the usage history from its ConfigMap once, and then writes it back periodically while it changes."""
 
     def __init__(self, ledger: UsageLedger) -> None:
         self._ledger = ledger
@@ -78,7 +78,7 @@ class Storage:
         return left_s > 0
 
     def load(self, ssn: Session, settings: Settings) -> None:
-        """Load the ConfigMap into the ledger if it has arrived, or else request it again."""
+        """Add the stored history to the usage ledger if the ConfigMap has arrived, or else request it again."""
         if self._data is not None:
             data, self._data, self._is_loaded, self._next_at = self._data, None, True, -math.inf
             self._take(ssn, settings, data)
@@ -92,7 +92,10 @@ class Storage:
             config_maps.read(settings.namespace, settings.config_map, self._was_read)
 
     def save(self, ssn: Session, settings: Settings) -> None:
-        """Write the ledger to the ConfigMap if the flush interval has passed. Decay alone needs no write."""
+        """Write the usage history to the ConfigMap, if the flush interval has passed.
+
+        The write is skipped if nothing has run since the last one, because a reader can compute the decay itself.
+        """
         ledger = self._ledger
         if not self._is_loaded or not self._begins(ssn.steady, settings):
             return

@@ -1,4 +1,4 @@
-"""What each tenant holds and asks for in each queue, followed through the log of changed jobs (spec 11 A4)."""
+"""Tracks what each tenant, which is a namespace or a user, holds and requests in each queue (spec 11 A4)."""
 
 from typing import TYPE_CHECKING, NamedTuple, override
 
@@ -22,8 +22,9 @@ def tenants_of(job: Job, settings: Settings) -> tuple[str, ...]:
 class Tenant:
     """A namespace or user that has jobs in a queue.
 
-    `held` is updated with each operation of a session. `need` is what the tenant holds and requests of the queue's
-    counted resource when the session opens.
+    - `held`: what the tenant holds, by resource name. It follows the placements and evictions of a session.
+    - `need`: what the tenant's running and pending pods request of the resource that `fairshare.resourceKey` names, as
+      of the start of the session.
     """
 
     __slots__ = ("held", "jobs", "need")
@@ -42,9 +43,10 @@ class _Counted(NamedTuple):
 
 
 class Tenants(SumLedger):
-    """What each tenant holds and requests in each queue, as `of[queue][tenant]`.
+    """What each tenant (a namespace or user) holds and requests in each queue, as `of[queue][tenant]`.
 
-    `contested` are the queues that the plugin applies to and that have jobs of several namespaces or users.
+    `contested` has the names of the queues in which jobs must be ordered by tenant. These are the queues that the
+    plugin applies to, and that have jobs of several tenants.
     """
 
     def __init__(self, settings: Settings, ledger: UsageLedger) -> None:
@@ -79,7 +81,7 @@ class Tenants(SumLedger):
                                 self._count(name, counted, sign, ssn.now)
 
     def names(self, job: Job) -> tuple[str, ...]:
-        """Return `tenants_of` a job as of the start of the session."""
+        """Return the job's namespace and, if users count, its `namespace/user`, as of the start of the session."""
         counted = self._counted.get(job)
         return () if counted is None else counted.tenants
 

@@ -1,8 +1,10 @@
-"""Values the free part of a shared card by how much of that part is expected to be used. Nodes are valued likewise.
+"""Values the free part of a shared card by how much of it future pods are expected to use.
 
-The model assumes that requests arrive at random, in the sizes of recent jobs (see `mix`). A card either takes a request
-that fits, or waits for a better request and risks that none comes. A remainder that no request fits is worth nothing. A
-node's cards are worth less if the node lacks the CPUs and memory that their expected pods need.
+The model assumes that requests arrive at random, in the sizes of recent jobs (see `mix`). A card can take the first
+request that fits, or wait for one that fits better, at the risk that none comes. A remainder that no request fits is
+worth nothing.
+
+A node is worth the sum of its cards. It is worth less if it lacks the CPUs and memory that the expected pods need.
 """
 
 from collections import Counter
@@ -29,7 +31,7 @@ MOST_CACHED = 200_000
 
 
 class Table(NamedTuple):
-    """The expected use of a card. Each list is indexed by the card's free thousandths.
+    """How much of a card future pods are expected to use. Each list is indexed by the card's free thousandths.
 
     - `used`: how many of the free thousandths are expected to be used.
     - `cpu`: the milli-CPUs that the expected pods will request.
@@ -40,9 +42,10 @@ class Table(NamedTuple):
 
 
 def expected_use(chances: Mapping[int, float], cpus: Mapping[int, float]) -> Table:
-    """Return the expected use of a card for every free amount.
+    """Return how much of a card future pods are expected to use, for every amount that the card may have free.
 
-    `chances` has the probability of each request size, and `cpus` its mean milli-CPUs.
+    `chances` maps each request size, in thousandths of a card, to its probability. `cpus` maps each size to the mean
+    milli-CPUs that such a pod requests.
     """
     table = Table([0.0] * (ONE + 1), [0.0] * (ONE + 1))
     for free in range(1, ONE + 1):
@@ -66,10 +69,10 @@ Sums = tuple[float, float]
 
 
 class CardWorth:
-    """Scores nodes by the expected use of what is free on their shared cards of one kind.
+    """Scores nodes by how much of the free space on their shared cards future pods are expected to use.
 
-    Tables are cached by card, and sums by request and card state. A new instance is made when the mix of requests
-    changes.
+    An instance serves one kind of shared card, and is replaced when the sizes of recent requests change. It caches the
+    expected use by card, and the sums for a node by the pod's request and the state of the node's cards.
     """
 
     def __init__(self, cards: SharedCards, shared: SharedDevices, asked: Asked, points: float) -> None:
@@ -85,15 +88,18 @@ class CardWorth:
         self._cached = 0
 
     def cost(self, card: Card, used: Use, grant: Grant) -> float:
-        """Return by how much a grant lowers the value of a card. On a tie, the fuller card costs less."""
+        """Return how much expected future use a card loses if a container gets the share `grant` of it.
+
+        `used` is what the card has given out already. Between equal losses, the fuller card costs slightly less.
+        """
         table, free = self._table(card).used, rest(card, used)
         return table[free] - table[rest(card, used.plus(grant))] + 1e-6 * free
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score each node by how its value changes if the pod is placed there. The score is 0 or less.
+        """Score each node by the change in the expected future use of its cards if it takes the pod: 0 or less.
 
-        On a tie, the node with the fewest free CPUs wins, because the largest pods need many CPUs on one node. CPUs
-        count for this only on nodes that have usable cards.
+        On a tie, the node with the fewest free CPUs wins, which leaves nodes with many free CPUs to the largest pods.
+        This tie-break applies only to nodes that have usable cards.
         """
         cpu, memory, request = nodes.future[CPU], nodes.future[MEMORY], ask.request
         before, after = self._of(None, nodes), self._of(self._shared.need(ask.form), nodes)
@@ -108,9 +114,9 @@ class CardWorth:
         return used * root * maths.sqrt(root)
 
     def _of(self, need: Need | None, nodes: Nodes) -> Any:
-        """Return, for each node, the expected use of its cards, and the milli-CPUs that this use needs.
+        """Return, for each node, the expected future use of its cards, and the milli-CPUs that this use needs.
 
-        If `need` is not None, a pod with that need is first added to each node.
+        If `need` is not None, a pod with that request for cards is first added to each node.
         """
         if self._cached > MOST_CACHED:
             self._sums, self._cached = {}, 0

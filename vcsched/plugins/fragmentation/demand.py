@@ -1,8 +1,10 @@
 """Scores nodes by demand, so that pods leave scarce nodes to the pods that can use no others.
 
-A node is scarce because of its labels, its taints or its size: of all nodes with 8 GPUs, perhaps only a few have the
-CPUs that the largest pods need. The requests of each pod form are spread evenly over all devices that those pods could
-use if the cluster were empty. A device that gets more demand than others costs more.
+A node is scarce because of its labels, its taints or its size. For example, of all nodes with 8 GPUs, perhaps only a
+few have the CPUs that the largest pods need.
+
+To measure demand, the recent requests of each pod form are spread evenly over all devices that such pods could use in
+an empty cluster. The more demand falls on a node's devices, the lower the node scores.
 """
 
 from collections.abc import Hashable, Iterable, Iterator
@@ -31,7 +33,10 @@ def devices_of(form: Form) -> Hashable:
 
 
 class Demand:
-    """A score that charges a pod for the demand on the devices that it takes. The average device has a demand of 1."""
+    """A score that steers a pod away from the devices that are most in demand by recent pods.
+
+    Demand is scaled so that the average device has a demand of 1.
+    """
 
     def __init__(self, device: Devices, asked: Asked, ssn: Session, points: float) -> None:
         cluster = self._cluster = ssn.cluster
@@ -49,7 +54,7 @@ class Demand:
 
     @shared_by(devices_of)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score each node by the negated price of the devices that the pod would take there."""
+        """Score each node by minus the demand on one of its devices, times the number of devices that the pod takes."""
         return self._by_row()[nodes.rows] * (self._device.requested(ask.form) / ONE * -self._points)
 
     def applies(self, ask: Ask) -> bool:

@@ -18,7 +18,7 @@ ONE = 1000  # a whole device: amounts are in thousandths
 
 
 class Devices:
-    """Devices that are an extended resource, given out whole."""
+    """One kind of device that is an extended resource, such as `nvidia.com/gpu`, and that pods take whole."""
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -36,7 +36,7 @@ class Devices:
         return nodes.alloc[self.name]
 
     def need(self, form: Form) -> Hashable:
-        """Return a key with everything that `suffice` reads of a form."""
+        """Return a cache key that is equal for the forms for which `suffice` gives the same answer."""
         return self.requested(form)
 
     def suffice(self, form: Form, nodes: Nodes) -> Any:
@@ -45,7 +45,11 @@ class Devices:
 
 
 class SharedCards(Devices):
-    """The shared cards of one `deviceshare` kind. A request is measured on the most common card that can serve it."""
+    """One kind of card that `deviceshare` divides among pods, such as vGPUs.
+
+    A request's size as a fraction of a card depends on the card. So it is measured on the cluster's most common card
+    that can serve the request.
+    """
 
     def __init__(self, name: str, shared: SharedDevices) -> None:
         super().__init__(name)
@@ -57,9 +61,10 @@ class SharedCards(Devices):
         self._boards: tuple[Any, list[Board | None], Any] = None, [], None
 
     def survey(self, nodes_version: int) -> bool:
-        """Return whether the cluster has any cards of this kind, and list them by frequency.
+        """Return whether the cluster has any cards of this kind.
 
-        The list is made only while it is empty, and only after the nodes have changed.
+        This also records the cluster's card models, the most common first. Once some are found, they are not read
+        again. Until then, they are read whenever `nodes_version` changes.
         """
         if self._nodes_version != nodes_version and not self._common:
             boards = Counter(pool.board for pools in self._shared.pools.values() for pool in pools)
@@ -110,7 +115,7 @@ class SharedCards(Devices):
         return self._kind.choose(request, board.cards, (UNUSED,) * len(board.cards), "", None, frozenset()) is not None
 
     def _boards_of(self, nodes: Nodes) -> tuple[list[Board | None], Any]:
-        """Return the distinct card configurations (boards) of some nodes, and each node's index into them.
+        """Return the distinct sets of cards (boards) that `nodes` have, and for each node an index into that list.
 
         The result is cached for the last `nodes`.
         """

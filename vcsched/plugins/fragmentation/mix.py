@@ -1,7 +1,7 @@
-"""The mix: a sample of what recent jobs have requested of one kind of device.
+"""The *mix*: a sample of what recent jobs have requested of one kind of device.
 
-The mix is not stored anywhere. When the daemon starts, the running and pending jobs serve as the sample, in which long
-jobs weigh as much as the resources that they hold. So a restart needs no stored state, and no further RBAC permission.
+The mix is kept only in memory, so it needs no stored state and no further RBAC permission. When the daemon starts, the
+running and pending jobs serve as the sample. That favours long jobs, in proportion to the resources that they hold.
 """
 
 from collections import Counter
@@ -24,7 +24,7 @@ NEWS = 0.2  # part of the jobs that must be new, or of what is asked that must d
 
 
 class Asked(NamedTuple):
-    """A summary of what recent pods have requested, counting only pods that request the device."""
+    """A summary of what recent pods have requested, counting only the pods that request one kind of device."""
 
     forms: Mapping[Form, float]  # part of all devices asked for that pods of a form ask for
     kinds: Mapping[tuple[int, Hashable], float]  # the same by devices a pod, and by which nodes will do
@@ -33,22 +33,22 @@ class Asked(NamedTuple):
 
     @property
     def tie_cpu(self) -> float:
-        """The unit, in milli-CPUs, in which a node's free CPUs are measured to break ties between scores.
+        """The milli-CPUs by which a score divides a node's free CPUs, when it uses them to break ties.
 
-        The unit is at least one CPU. With a smaller unit, as when no job was seen yet, free CPUs would outweigh
-        everything else.
+        This is the mean request per device, but at least one CPU. The mean is near 0 before any job was seen, and
+        dividing by that would make free CPUs outweigh everything else.
         """
         return max(self.cpu, 1000.0)
 
     def differs(self, other: Asked) -> bool:
-        """Return whether another mix differs enough from this one to be worth valuing all nodes again."""
+        """Return whether the requests in `other` differ enough from these to be worth recomputing all node scores."""
         moved = sum(abs(self.kinds.get(k, 0.0) - other.kinds.get(k, 0.0)) for k in {*self.kinds, *other.kinds}) / 2
         amounts = (self.cpu, other.cpu), (self.memory, other.memory)
         return moved > NEWS or any(abs(a - b) > NEWS * max(a, b) for a, b in amounts)
 
 
 class Mix:
-    """The most recent jobs that requested a device, from which `asked` computes the mix of requests."""
+    """A sample of the most recent jobs that requested one kind of device. `asked` summarizes their requests."""
 
     def __init__(self, devices: Devices, jobs: int = JOBS) -> None:
         self.devices = devices
@@ -57,7 +57,10 @@ class Mix:
         self._new = 0
 
     def learn(self, jobs: Iterable[Job], faults: ObjectFaults) -> bool:
-        """Add jobs to the sample; `jobs` has the latest first. Return whether many are new since `asked` was called."""
+        """Add `jobs`, which are listed newest first, to the sample.
+
+        Return whether so many jobs were added since the last call of `asked` that it should be called again.
+        """
         found = []
         for job in islice(jobs, self._most):
             if job.key not in self._jobs:

@@ -1,7 +1,7 @@
 """fragmentation: places a pod where it leaves the most devices usable for later pods. Volcano has no such plugin.
 
-Pods without devices are scored too, so that they leave the CPUs of nodes with free devices to the pods that need them.
-If no node has a device, the plugin gives no score. With `deviceshare` it also chooses the card.
+Pods without devices are scored too. That keeps them from using up the CPUs of nodes with free devices, which later
+device pods need. If no node has a device, the plugin gives no score. With `deviceshare` it also chooses the card.
 """
 
 from typing import TYPE_CHECKING, NamedTuple, override
@@ -27,7 +27,7 @@ SHARING_JOBS = 2_000  # a larger sample, because shares come in more sizes than 
 
 
 class Values(NamedTuple):
-    """The scores for one kind of device, with the mix of requests (`asked`) from which they were computed."""
+    """The three node scores for one kind of device, and the summary of recent requests (`asked`) behind them."""
 
     asked: Asked
     worth: Worth | CardWorth
@@ -38,7 +38,7 @@ class Values(NamedTuple):
 class Fragmentation(Plugin):
     """Prefers nodes whose remaining devices stay usable for later pods.
 
-    It keeps the mix of requests for each kind of device, and the scores that follow from it, across sessions.
+    For each kind of device, it keeps a sample of recent requests, and the scores computed from it, across sessions.
     """
 
     name = "fragmentation"
@@ -84,9 +84,9 @@ class Fragmentation(Plugin):
         ssn.node_order.add(self, vector=values.demand.score, reads="node", applies=values.demand.applies)
 
     def _learned(self, ssn: Session, mix: Mix) -> Values:
-        """Add new jobs to the mix, and return the scores for it.
+        """Add new jobs to `mix`, the sample of recent requests for one kind of device. Return its node scores.
 
-        Unless the mix has changed much, the same objects are returned as before, so that cached node scores stay valid.
+        While the sample changes little, the same objects are returned as before, so that cached node scores stay valid.
         """
         values = self._values.get(mix.devices.name)
         jobs = ssn.touched if values is not None or not isinstance(mix.devices, SharedCards) else ssn.jobs

@@ -1,7 +1,10 @@
-"""Packs the pods that never end, because each node that runs one is permanently lost to whole-node jobs.
+"""Packs the device pods that never end, such as model servers, onto few nodes.
 
-Such pods are placed together, on the oldest node with free resources. A ReplicaSet undoes that when it scales down,
-since it first deletes replicas that share a node. A deletion cost makes it empty the newest node instead.
+A node that runs one such pod is never again free for a job that needs a whole node. So these pods are placed together,
+on the oldest such node that has free resources.
+
+A ReplicaSet undoes the packing when it scales down, because it first deletes replicas that share a node. A deletion
+cost annotation makes it empty the newest node instead.
 """
 
 from itertools import accumulate
@@ -46,9 +49,7 @@ class ServicePacking:
         return ask.shape.never_ends and self._is_packed(ask.form)
 
     def score(self, ask: Ask, nodes: Nodes) -> FloatArray:
-        """Score the candidates: `points` for a node with a never-ending device pod, and twice that for the oldest
-        one.
-        """
+        """Give `points` to each node that runs a never-ending device pod, and twice that to the oldest such node."""
         ranks = self._ranks_by_row()[nodes.rows]
         scores: FloatArray = (ranks > 0) * (1.0 + (ranks == ranks.max(initial=0.0))) * self._points
         return scores
@@ -77,7 +78,10 @@ class ServicePacking:
                 self._costs, self._rows_basis = {}, (-1, -1)
 
     def _ranks_by_row(self) -> FloatArray:
-        """Return the rank of each node that has a device pod that never ends, and 0 for the others."""
+        """Return each node's position in the order of age, by row. The newest node has 1.
+
+        A node that runs no never-ending device pod has 0.
+        """
         self._rank_nodes()
         cluster = self._cluster
         n, log = cluster.nodes.n, cluster.room_log
@@ -109,7 +113,7 @@ def is_scored(ask: Ask) -> bool:
 def _asks_to_spread(form: Form) -> bool:
     """Return whether a pod has a soft spread constraint or preferred anti-affinity.
 
-    A hard constraint is a filter, which no score outweighs.
+    Hard constraints need no check here, because they are filters and this plugin's scores cannot override them.
     """
     apart = None if form.spec.affinity is None else form.spec.affinity.pod_anti_affinity
     is_soft = any(each.when_unsatisfiable == "ScheduleAnyway" for each in form.spec.topology_spread_constraints)

@@ -1,9 +1,11 @@
-"""Values the free resources of a node by the number of its devices that can be expected to be used.
+"""Values the free resources of a node by how many of its devices future pods are expected to use.
 
-Free devices count in full if pods request single ones. If pods request several at once, the devices that would be left
-over count half. Devices are worth less without the CPUs and memory to go with them. The mix of requests is summed up in
-a table, so that valuing a node takes one lookup, however many kinds of pods there are. Amounts of devices are in
-thousandths, and `use` also accepts fractions of a device that several pods share.
+If recent pods request single devices, every free device counts in full. If they request several at once, the devices
+that would be left over count half. For example, with 4-GPU pods, 6 free GPUs count as 5. Devices are worth less if the
+node lacks the CPUs and memory to go with them.
+
+The values are precomputed in a table, so that valuing a node takes one lookup, however many kinds of pods there are.
+Amounts of devices are in thousandths, and `use` also accepts fractions of a device that several pods share.
 """
 
 from collections import Counter
@@ -26,7 +28,7 @@ TIGHTNESS = 0.02  # devices that the free CPUs which go with a device count for 
 
 
 def use(free: FloatArray, sizes: Mapping[int, float]) -> FloatArray:
-    """Return how many of the `free` thousandths of devices can be expected to be used.
+    """Return how much of each amount of `free` devices future pods are expected to use. Amounts are in thousandths.
 
     `sizes` maps each pod size to its fraction of all requested devices. The result is the mean of two values:
 
@@ -38,7 +40,7 @@ def use(free: FloatArray, sizes: Mapping[int, float]) -> FloatArray:
 
 
 class Worth:
-    """Scores nodes by the expected use of their free whole devices."""
+    """Scores nodes by how many of their free whole devices future pods are expected to use."""
 
     def __init__(self, device: str, asked: Asked, points: float) -> None:
         self._device = device
@@ -50,10 +52,10 @@ class Worth:
         self._table = use(np.arange(0.0, (MOST + 1) * ONE, ONE), sizes) / ONE * points
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score each node by how its value changes if the pod is placed there. The score is 0 or less.
+        """Score each node by the change in the expected future use of its devices if it takes the pod: 0 or less.
 
-        On a tie, the node with the fewest free CPUs wins, because other pods may need many CPUs on one node. CPUs count
-        for this only on nodes that have free devices.
+        On a tie, the node with the fewest free CPUs wins, which leaves nodes with many free CPUs to the pods that need
+        them. This tie-break applies only to nodes that have free devices.
         """
         maths, free, request = nodes.maths, nodes.future, ask.request
         devices, cpu, memory = free[self._device], free[CPU], free[MEMORY]

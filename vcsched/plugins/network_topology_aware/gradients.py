@@ -1,6 +1,7 @@
-"""Volcano's gradients: the domains to try for a job or sub-job, grouped by tier (spec 07 §5.5).
+"""Lists the domains to try for a job or sub-job, grouped by tier. Volcano calls these groups gradients (spec 07 §5.5).
 
-They serve `volcanoTopology` and `gangVictimScope: all`. The default search chooses its domains itself.
+They are used only under the switches `volcanoTopology` and `gangVictimScope: all`. By default, the gang placer chooses
+its domains itself.
 """
 
 from collections.abc import Mapping
@@ -31,12 +32,18 @@ class Gradients:
             self._free = [amounts.copy() for amounts in self._free]
 
     def of_job(self, job: Job, start: str, purpose: str) -> list[list[str]]:
-        """Return the domains inside `start` that can hold the job's `minResources`, grouped by tier."""
+        """Return the names of the domains within the domain `start` that can hold the job's `minResources`, by tier.
+
+        If `purpose` is "evict", a domain is judged by its total size. Otherwise it is judged by its free resources.
+        """
         limit = self._ssn.topology.tier_limit(job, job.topology)
         return self._groups(limit, job.allocated_hypernode, job.min_resources or {}, start, purpose)
 
     def of_sub_job(self, sub: SubJob, start: str, purpose: str) -> list[list[str]]:
-        """Return the domains inside `start` that can hold all pending pods of the sub-job, grouped by tier."""
+        """Return the names of the domains within the domain `start` that can hold the sub-job's pending pods, by tier.
+
+        If `purpose` is "evict", a domain is judged by its total size. Otherwise it is judged by its free resources.
+        """
         need = total_by_name([task.request.without_types() for task in sub.tasks.values() if task.status == PENDING])
         limit = self._ssn.topology.tier_limit(sub.job, sub.topology)
         return self._groups(limit, sub.allocated_hypernode, need, start, purpose)
@@ -62,10 +69,11 @@ class Gradients:
         return self._widest(groups) if purpose == "evict" else groups
 
     def _search_root(self, start: Domain, held: Domain | None, limit: int) -> Domain | None:
-        """Return the domain in which to search, or None if there is none.
+        """Return the domain within which a job's further pods must be placed, or None if no domain qualifies.
 
-        `held` is the domain of the pods that are already placed. The result is `start`, narrowed to the widest domain
-        that contains `held` and whose tier is within `limit`.
+        `held` is the domain of the pods that are placed already; without any, the result is `start`. Otherwise the pods
+        must stay in the widest domain that contains `held` and whose tier is at most `limit`. The result is the overlap
+        of that domain with `start`.
         """
         if held is None:
             return start

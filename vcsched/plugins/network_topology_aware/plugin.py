@@ -1,4 +1,4 @@
-"""The network-topology-aware plugin class, which reads the arguments and registers the gradients and scores."""
+"""The network-topology-aware plugin class, which reads the arguments and registers the domain lists and scores."""
 
 from typing import TYPE_CHECKING, override
 

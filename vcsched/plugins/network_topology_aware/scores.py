@@ -42,7 +42,10 @@ class DomainScores:
         self._ssn = ssn
 
     def of_domains(self, sub: SubJob, names: list[str]) -> dict[str, float]:
-        """Return how full each domain would be with the sub-job's pods. Volcano counts its placed pods twice."""
+        """Score the domains in `names` by how full each would be with the sub-job's pending pods.
+
+        Under `volcanoTopology`, the sub-job's placed pods are added too, and so count twice, as in Volcano.
+        """
         tree, counts_all = self._ssn.topology.tree, self._ssn.compat.volcano_topology
         asked = dict.fromkeys(self._weights, 0.0)
         for task in sub.tasks.values():
@@ -61,15 +64,17 @@ class DomainScores:
     def version(self, ask: Ask) -> object:
         """Return a value that changes when the scores of `of_nodes` must be recomputed.
 
-        One pod hardly changes how full a large domain is, so the value changes only after a number of node changes that
-        grows with the cluster.
+        One pod hardly changes how full a large domain is. So the value changes only after many changes of nodes' free
+        resources: one for every 8 nodes in the cluster.
         """
         ssn = self._ssn
         return ssn.topology.tree, ssn.cluster.room_log.position // max(1, ssn.node_table.n // _NODES_A_CHANGE)
 
     def as_volcano(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score nodes as Volcano does: by closeness to the sub-job's pods if it has a topology, or else as
-        `of_nodes`.
+        """Score nodes as Volcano does.
+
+        If the pod's sub-job has a topology, nodes close to the sub-job's other pods score higher. Otherwise the scores
+        are those of `of_nodes`.
         """
         tree, sub = self._ssn.topology.tree, ask.task.subjob
         if sub is None or sub.topology is None:
@@ -77,7 +82,10 @@ class DomainScores:
         return self._closeness(tree, sub, ask.task.hypernode, tree.leaf[nodes.rows]) * self._factor
 
     def _fill(self, tree: DomainTree, asked: Mapping[str, float]) -> FloatArray:
-        """Return the weighted fraction of each domain that would be in use; 0 where the request does not fit."""
+        """Return how full each domain would be with the amounts `asked`, as a weighted mean over resources from 0 to 1.
+
+        A domain that the amounts do not fit gets 0.
+        """
         table, index = self._ssn.node_table, self._ssn.space.index
         if self._seen != (tree, self._ssn.cluster.node_log.position):
             self._seen, self._allocatable = (tree, self._ssn.cluster.node_log.position), {}

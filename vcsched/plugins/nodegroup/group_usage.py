@@ -1,4 +1,4 @@
-"""What the queues with limits use in each node group (spec 06 §5.2)."""
+"""Tracks what a queue's pods use in each node group, for the queues that have limits by group (spec 06 §5.2)."""
 
 from collections import defaultdict
 from collections.abc import Collection
@@ -21,8 +21,8 @@ Sums = defaultdict[tuple[str, str, str], float]
 class GroupUsage(SumLedger):
     """What the queues with node group limits use in each group.
 
-    The sums are those at the start of the session, recounted for the jobs that changed, plus the session's own
-    operations.
+    At the start of each session, the jobs that have changed are recounted. As a ledger, it then follows the session's
+    placements and evictions.
     """
 
     def __init__(self, queues: Collection[str]) -> None:

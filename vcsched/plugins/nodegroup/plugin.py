@@ -1,7 +1,8 @@
-"""The nodegroup plugin: a filter and a score by the node's group and the pod's queue (spec 06 §5).
+"""The nodegroup plugin: a filter and a score that match a node's group with the pod's queue (spec 06 §5).
 
-A queue's rule is part of the shapes of its pods (`queue_key`), so both are cached like any rule that reads only the
-node. Limits depend on where other pods run; only queues that have limits pay for that.
+`queue_key` makes a queue's node group affinity part of the shapes of its pods. So the filter and the score can be
+cached until a node changes. The limits by group need a second filter that depends on where other pods run. That filter
+runs only for the queues that have limits.
 """
 
 import logging
@@ -90,7 +91,7 @@ class NodeGroup(Plugin):
         return bool(self._rule(ask).limited)
 
     def full(self, ask: Ask) -> list[str]:
-        """Return the groups in which the pod would take its queue over a limit."""
+        """Return the node groups in which the pod would take its queue over the queue's limit for that group."""
         queue = self._rule(ask).limited
         return [group for group in self._limits.get(queue, ()) if self._excess(queue, group, ask.task)]
 
@@ -109,7 +110,10 @@ class NodeGroup(Plugin):
 
     @override
     def explain(self, task: Task) -> str:
-        """Name a limit that the pod would exceed, or the groups of its queue that have no nodes."""
+        """Return a sentence on why node groups keep a pod waiting, or "".
+
+        It names a limit that the pod would exceed, a group without nodes, or the queue's lack of any group.
+        """
         queue = task.job.queue_name if task.job is not None else ""
         for group, limits in self._limits.get(queue, {}).items():
             if name := self._excess(queue, group, task):
@@ -151,7 +155,11 @@ class NodeGroup(Plugin):
         return True
 
     def _limits_of(self, ssn: Session, queue: Queue, last_good: Limits) -> tuple[Limits, bool]:
-        """Return a queue's limits by node group, and whether the queue gets no nodes because its limits are invalid."""
+        """Return a queue's limits by node group, and whether the queue must get no nodes at all.
+
+        If the annotation with the limits is invalid, the `last_good` limits are returned. A compatibility switch
+        decides whether the queue then gets no nodes.
+        """
         try:
             return limits_of(queue), False
         except ValueError as error:

@@ -1,6 +1,7 @@
 """BalancedAllocation: prefers nodes whose resources are used evenly (spec 06 §3.4).
 
-As in Kubernetes 1.36, the score is 75 plus half the change of the balance that the pod causes.
+A node's balance goes from 0 to 100. As in Kubernetes 1.36, the score is 75 plus half of the amount by which the pod
+changes that balance.
 """
 
 from typing import TYPE_CHECKING, Any
@@ -41,10 +42,10 @@ def asks_something(ask: Ask) -> bool:
 
 
 def balance(maths: Maths, filled: list[Any], has: list[Any]) -> Any:
-    """Return how evenly a node is filled, from 0 to 100: 100 less the standard deviation of its used percentages.
+    """Return how evenly a node is filled, from 0 to 100: 100 minus the standard deviation of its used percentages.
 
-    `filled` has the used fractions of cpu, memory and, if the pod requests them, GPUs. A resource that the node does
-    not have, according to `has`, does not count.
+    `filled` has the used fractions of cpu, memory and, if the pod requests them, GPUs. `has` says for each of these
+    whether the node has the resource at all. A resource that the node lacks does not count.
     """
     cpu, memory = filled[:2]
     has_cpu, has_memory = has[:2]
@@ -65,7 +66,10 @@ def balance(maths: Maths, filled: list[Any], has: list[Any]) -> Any:
 
 
 def _filled(ask: Ask, nodes: Nodes, name: str) -> tuple[Any, Any, Any]:
-    """Return the used fraction of a resource without and with the pod, each at most 1, and whether the node has it."""
+    """Return (used fraction without the pod, used fraction with the pod, whether the node has the resource `name`).
+
+    The fractions are at most 1.
+    """
     maths, whole, used = nodes.maths, nodes.view_alloc[name], nodes.view_used[name]
     before = maths.minimum(maths.div(used, whole), 1.0)
     after = maths.minimum(maths.div(used + ask.request.get(name), whole), 1.0)

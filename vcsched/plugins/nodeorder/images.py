@@ -22,7 +22,7 @@ LIMIT = 1000
 
 
 def images_of(form: Form) -> tuple[str, ...]:
-    """Return the images of a form, which are all that this score reads of it."""
+    """Return the container images of a form. Forms with equal images share their image locality scores."""
     return wanted_images(form.spec)
 
 

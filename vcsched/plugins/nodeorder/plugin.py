@@ -1,8 +1,8 @@
 """nodeorder: the scores of kube-scheduler, each with its own weight (spec 06 §3).
 
-All but image locality are batch scores, as in Kubernetes: whole numbers from 0 to 100 over the candidates, times the
-weight. They use the Kubernetes view of a node, without oversubscription and pipelined pods. A weight of 0 removes a
-score, and a negative one reverses it.
+As in Kubernetes, each score is a whole number from 0 to 100, times its weight. All but image locality are registered at
+`batch_node_order`. The scores see a node as Kubernetes does, without oversubscription and pipelined pods. A weight of 0
+removes a score, and a negative weight reverses it.
 """
 
 from typing import TYPE_CHECKING, override

@@ -1,7 +1,8 @@
-"""Preferred pod affinity: of the pod to placed pods, and of placed pods to the pod.
+"""Scores nodes by preferred pod affinity: the pod's own terms, and the terms of placed pods that select the pod.
 
-Weights add up per topology domain, negative ones for anti-affinity; the sums of the candidates are scaled to 0..100.
-Required affinity of placed pods has no weight, as in Volcano. Spec 06 §3.6.
+The terms' weights are added up for each topology domain, and anti-affinity counts as negative. The sums of the
+candidate nodes are then scaled to 0..100. As in Volcano, the required affinity of placed pods adds nothing. Spec 06
+§3.6.
 """
 
 from typing import TYPE_CHECKING, Any

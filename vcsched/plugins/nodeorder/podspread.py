@@ -1,7 +1,8 @@
 """Soft topology spread: prefers domains with fewer of the matching pods (spec 06 §3.7).
 
-A domain's weight depends on how many domains the candidates have, so nothing is cached. Pods that declare no constraint
-are spread over hosts and zones, away from the pods of their Services and their owner.
+A score depends on how many domains the candidate nodes span, so scores are not cached. A pod that declares no
+constraint gets Kubernetes' defaults: it is spread over hosts and zones, away from the other pods of its Services and of
+its owner.
 """
 
 from typing import TYPE_CHECKING
@@ -31,7 +32,7 @@ class PodSpread:
         return bool(self._counters.relations(ask.shape.match).needs.soft)
 
     def of_candidates(self, ask: Ask, nodes: Nodes) -> FloatArray:
-        """Score the candidates relative to each other by their matching pods: 0 to 100, times the weight."""
+        """Score nodes from 0 to 100, times the weight. The fewer matching pods in a node's domains, the better."""
         topology = self._counters.topology
         needs = self._counters.relations(ask.shape.match).needs
         of = [topology.by_label(each.constraint.topology_key).of[nodes.rows] for each in needs.soft]
@@ -57,5 +58,6 @@ class PodSpread:
 
 
 def distinct(numbers: Numbers) -> int:
-    """Return the number of distinct values, where -1 counts as a value too. Counting is faster than sorting."""
+    """Return how many different domain numbers there are in `numbers`. -1, for a missing label, counts as one too."""
+    # Counting is faster than sorting.
     return int(np.count_nonzero(np.bincount(numbers + 1)))

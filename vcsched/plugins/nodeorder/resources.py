@@ -1,7 +1,8 @@
 """LeastAllocated and MostAllocated: prefer emptier or fuller nodes (spec 06 §3.3).
 
-Kubernetes' amounts: allocatable of the node object, and 100m cpu and 200 MiB memory for containers without a request.
-Scores are whole numbers; the divisions are exact up to 90 TB of memory a node.
+Amounts are counted as in Kubernetes. A node's size is the allocatable of its Node object, and a container without a
+request counts as 100m cpu and 200 MiB memory. Scores are whole numbers. Floating-point division gives the same results
+as Kubernetes' integers for nodes with up to 90 TB of memory.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -50,8 +51,9 @@ def _used_part(maths: Maths, whole: Any, wanted: Any) -> Any:
 
 
 def _average(ask: Ask, nodes: Nodes, part: Any) -> Any:
-    """Return the mean of `part` over cpu and memory, leaving out a resource that the node lacks; 0 if it has
-    neither.
+    """Return each node's mean percentage over cpu and memory, where `part` is `_free_part` or `_used_part`.
+
+    A resource that the node lacks is left out. A node that has neither gets 0.
     """
     maths, request, alloc = nodes.maths, ask.request, nodes.view_alloc
     cpu, memory = alloc[CPU], alloc[MEMORY]

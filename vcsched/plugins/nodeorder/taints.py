@@ -30,9 +30,7 @@ class TaintToleration:
         return nodes.attribute(soft_taints).map(lambda taints: count_unpreferred(taints or (), tolerations))
 
     def normalise(self, ask: Ask, raw: FloatArray) -> FloatArray:
-        """Scale the counts: a node without untolerated taints gets 100 times the weight, and one with the most gets
-        0.
-        """
+        """Turn counts of untolerated taints into scores: 100 times the weight for none, and 0 for the highest count."""
         most = raw.max(initial=0.0)
         if most == 0:
             return np.full(len(raw), MAX_SCORE * self.weight)

@@ -1,8 +1,8 @@
 """numa-aware: places pods with exclusive CPUs on nodes where the kubelet can align those CPUs (spec 07 §1).
 
-A pod that names a policy (`volcano.sh/numa-topology-policy`) goes to nodes whose kubelet has the same policy. A pod
-that names none must satisfy the policy of its node, since the kubelet enforces that. Its CPUs are chosen when it is
-placed (`resources.numa.nodes`), and written to the pod when it is bound.
+A pod that names a topology policy (`volcano.sh/numa-topology-policy`) goes to nodes whose kubelet has the same policy.
+A pod that names none must still satisfy the policy of its node, because the kubelet enforces that policy. A pod's CPUs
+are chosen when the pod is placed (`resources.numa.nodes`), and are written to the pod when it is bound.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -68,7 +68,10 @@ class NumaAware(Plugin):
                 verdict.fail(np.array([fits[number] == fit for number in numbers]), fit.reason, fit.code)
 
     def _fit(self, number: float, asked: Wanted) -> Fit | None:
-        """Return why nodes in this NUMA state refuse a pod, or None. `number` is the state's id in the node table."""
+        """Return why a node refuses a pod's request for pinned CPUs, `asked`, or None.
+
+        `number` identifies the node's NUMA layout and free CPUs. Nodes that are equal in these have the same number.
+        """
         if obstacle := _obstacle(self._numa.known(number), asked.policy):
             return Fit(UNSCHEDULABLE if obstacle == _FULL and self._numa.could_give(number, asked) else ERROR, obstacle)
         refused = self._numa.given(number, asked).refused
@@ -80,7 +83,10 @@ class NumaAware(Plugin):
     # ------------------------------------------------------------------ which is best
 
     def differs(self, ask: Ask) -> bool:
-        """Return whether the score applies to a pod: its CPUs may span more NUMA nodes on one node than on another."""
+        """Return whether the NUMA score applies to a pod.
+
+        It does if the pod names a topology policy under which its CPUs may span different numbers of NUMA nodes.
+        """
         asked = ask.form.pinned
         if asked is None or not asked.policy:
             return False
@@ -100,7 +106,7 @@ class NumaAware(Plugin):
         return float(cpus.layout.touched(self._numa.given(number, asked).cpus)) if cpus is not None else 0.0
 
     def fewer_are_better(self, ask: Ask, raw: Any) -> Any:
-        """Scale the numbers of NUMA nodes to scores from 100 down to 0 for the highest number, times the weight."""
+        """Turn the numbers of NUMA nodes that a pod would span into scores. Fewer are better, and the worst gets 0."""
         most = raw.max()
         return self._weight * (100.0 - np.floor(100.0 * raw / most if most else raw))
 
@@ -108,7 +114,10 @@ class NumaAware(Plugin):
 
     @override
     def explain(self, task: Task) -> str:
-        """Describe the node that comes closest to fitting, of those with enough free resources but no aligned CPUs."""
+        """Return a sentence that says how many aligned CPUs the best node lacks for a pod, or "".
+
+        Only nodes that have enough free resources in total, but cannot align the pod's CPUs, are considered.
+        """
         asked = task.form.pinned
         if asked is None:
             return ""

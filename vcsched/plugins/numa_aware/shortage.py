@@ -10,9 +10,11 @@ if TYPE_CHECKING:
 
 
 class Shortage(NamedTuple):
-    """A node's lack of aligned CPUs: a container needs `needed` CPUs within `together` NUMA nodes.
+    """A node's lack of aligned CPUs for one container.
 
-    `free` has the number of free CPUs in each NUMA node.
+    - `free`: the number of free CPUs in each NUMA node.
+    - `needed`: the number of CPUs that the container needs.
+    - `together`: the number of NUMA nodes that these CPUs may span.
     """
 
     free: Sequence[int]
@@ -21,7 +23,7 @@ class Shortage(NamedTuple):
 
     @property
     def most(self) -> int:
-        """The most free CPUs that any `together` NUMA nodes have."""
+        """The most free CPUs that the container could get from as many NUMA nodes as it may span."""
         return sum(sorted(self.free, reverse=True)[: self.together])
 
     def told(self, node: str) -> str:

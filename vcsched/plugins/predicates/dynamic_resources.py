@@ -1,7 +1,8 @@
-"""Dynamic resources: a pod runs where its resource claims can be allocated, or reach the devices that they have.
+"""Dynamic resources: a pod runs only where its ResourceClaims can be allocated (spec 06 §2.17).
 
-Nodes are scored by the `firstAvailable` alternatives that they can serve. Devices are chosen with the node, and are
-free again when that choice is undone (`DeviceLedger`). Spec 06 §2.17.
+If a claim is allocated already, the node must have access to the claim's devices. Nodes are scored by the
+`firstAvailable` alternatives that they can serve. `DeviceLedger` chooses the devices when a pod is placed, and frees
+them if the placement is undone.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -26,7 +27,7 @@ UNAVAILABLE = "resourceclaim not available on the node"
 class DynamicResources:
     """The filters and the score for DRA ResourceClaims.
 
-    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    The plugin reuses one instance in all sessions, because a new instance would lose the cached filter results.
     """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
@@ -64,7 +65,7 @@ class DynamicResources:
         return self._devices.inventory.any_version
 
     def refuse_far(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Refuse the nodes that cannot use the devices of allocated claims."""
+        """Filter out the nodes that have no access to the devices of the pod's claims that are allocated already."""
         for rule in _need(ask).reaches:
             verdict.fail(~matching(rule, nodes), UNAVAILABLE, UNRESOLVABLE)
 
@@ -99,7 +100,10 @@ class DynamicResources:
 
 
 class DeviceLedger(Ledger):
-    """Chooses the devices of a pod together with its node. A pod that is committed keeps them until it is bound."""
+    """Chooses the DRA devices of a pod when the pod is placed, and frees them if the placement is undone.
+
+    Once the placement is committed, the devices stay reserved for the pod until it is bound.
+    """
 
     lasting = True
 

@@ -1,6 +1,6 @@
-"""Node affinity: node selector and required node affinity, asked once per distinct label value.
+"""Node affinity: the filter for a pod's node selector and required node affinity (spec 06 §2.9).
 
-Spec 06 §2.9.
+Each requirement is evaluated once for each distinct label value, instead of once for each node.
 """
 
 from collections.abc import Iterable

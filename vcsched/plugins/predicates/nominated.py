@@ -1,7 +1,8 @@
-"""Protects the resources that another scheduler has freed for a nominated pod, from pods of equal or lower priority.
+"""Keeps pods off the resources that another scheduler has freed for its nominated pod.
 
 kube-scheduler evicts pods, nominates its own pod to the node, and binds that pod when the victims are gone. If vcsched
-refilled the node in the meantime, kube-scheduler would evict the new pods too, for ever.
+refilled the node in the meantime, kube-scheduler would evict the new pods too, for ever. Only a pod with a higher
+priority than the nominated pod may take these resources.
 """
 
 from typing import TYPE_CHECKING, Any
@@ -49,7 +50,7 @@ class NominatedFilter:
         return ask.task.pod.spec.priority, self._cluster.changes, self._cluster.room_log.position
 
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        """Fail the nodes that would lack something for the task once their nominated pods run."""
+        """Filter out the nodes that the pod would not fit once the pods that other schedulers nominated there run."""
         table, priority = self._cluster.nodes, ask.task.pod.spec.priority or 0
         refused = np.zeros(table.n, dtype=np.bool_)
         for row, nominated in self._held.items():

@@ -1,4 +1,7 @@
-"""Recognizes pods of which a node can run only one. That can rule out a gang without a dry run."""
+"""Recognizes the pods of which a node can run only one, such as pods with a host port.
+
+A gang of such pods needs one node for each pod, which can be checked without a dry run.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -11,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class OnePerNode:
-    """Tells whether a node can run only one pod of a kind, for one session.
+    """Tells whether a node can run only one copy of a pod, for one session.
 
     `by_ports` and `by_affinity` say whether the host port and pod affinity filters are enabled.
     """
@@ -21,7 +24,10 @@ class OnePerNode:
         self._all_have_hostnames: bool | None = None
 
     def holds(self, task: Task) -> bool:
-        """Return whether a pod has a host port, or required anti-affinity by host name to itself."""
+        """Return whether two copies of a pod cannot share a node.
+
+        That is so if the pod has a host port, or a required anti-affinity by host name that selects the pod itself.
+        """
         ssn, labels = self._ssn, task.pod.metadata.labels
         if self._by_ports and ports.applies(ssn.search.ask(task)):
             return True

@@ -1,8 +1,8 @@
 """predicates: decides whether a pod may run on a node, by the rules of Kubernetes (spec 06 §2).
 
-Filters are asked in the order in which they are registered here. Reasons for a node are collected until one of them is
-unresolvable by evicting pods. Errors that do not depend on the node, such as those of a pod's claims or of its request
-for shared devices, are reported once, before any node is checked.
+Filters run in the order in which they are registered here. A node collects the reasons of the filters that refuse it,
+up to the first reason that no eviction could resolve. Errors that do not depend on the node, such as those of a pod's
+claims or of its request for shared devices, are reported once, before any node is checked.
 """
 
 from typing import TYPE_CHECKING, override
@@ -136,8 +136,10 @@ class Predicates(Plugin):
 
     @override
     def explain(self, task: Task) -> str:
-        """Return a sentence that names node selector labels that no node has, and counts the devices for the pod's
-        claims.
+        """Return further facts on why a pod waits, or "".
+
+        The text names the labels of the pod's node selector that no node has, and says how many devices match the pod's
+        ResourceClaims.
         """
         labels = node_affinity.missing_labels(task, self._nodes.values()) if self._node_affinity else ""
         return "; ".join(filter(None, (labels, self._dynamic_resources.explain(task))))

@@ -1,7 +1,8 @@
-"""Pod affinity: required affinity and anti-affinity of the pod, and anti-affinity of placed pods against it.
+"""Pod affinity: the filter for a pod's required affinity and anti-affinity (spec 06 §2.12).
 
-Reads live counters, so a pod placed a moment ago counts, and one evicted a moment ago does not. A pod being
-deleted still counts. Spec 06 §2.12.
+It also enforces the required anti-affinity of placed pods that selects the pod. A pod that this session has placed
+counts at once, and a pod that this session has evicted no longer counts. Any other pod that is being deleted still
+counts.
 """
 
 from typing import TYPE_CHECKING
@@ -23,7 +24,7 @@ EXISTING = "node(s) didn't satisfy existing pods anti-affinity rules"
 class PodAffinityFilter:
     """The filter for required pod affinity and anti-affinity.
 
-    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    The plugin reuses one instance in all sessions, because a new instance would lose the cached filter results.
     """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
@@ -65,9 +66,7 @@ class PodAffinityFilter:
                 verdict.fail(taken[domains.of[nodes.rows]], reason, UNSCHEDULABLE)
 
     def simulated(self, ask: Ask, node: Node) -> Fit | None:
-        """Run only this filter on one node, for topology-aware preemption (spec 06 §2.6). Return the refusal, or
-        None.
-        """
+        """Return why this filter refuses one node, or None. Topology-aware preemption calls it (spec 06 §2.6)."""
         if not self.applies(ask):
             return None
         verdict = Verdict(1, [])

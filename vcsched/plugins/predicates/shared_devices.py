@@ -17,9 +17,9 @@ REASON = f"node(s) share their NPUs, which needs the plugin deviceshare with dev
 
 
 class SharedNpus:
-    """The filter that keeps pods without a card assignment off nodes with shared NPUs.
+    """The filter that keeps an NPU pod off the nodes that share their NPUs, unless `deviceshare` assigns it a card.
 
-    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    The plugin reuses one instance in all sessions, because a new instance would lose the cached filter results.
     """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:

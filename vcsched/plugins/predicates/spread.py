@@ -20,7 +20,7 @@ MISSING = f"{REASON} (missing required label)"
 class SpreadFilter:
     """The filter for hard topology spread constraints.
 
-    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    The plugin reuses one instance in all sessions, because a new instance would lose the cached filter results.
     """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:

@@ -1,7 +1,8 @@
-"""Volume binding: a pod runs where its bound volumes are reachable, and its other claims can get one (spec 06 §2.15).
+"""Volume binding: a pod runs only where each of its PersistentVolumeClaims can have a volume (spec 06 §2.15).
 
-An unbound claim needs a free volume, or a new one that can be provisioned for the node. The volume is chosen together
-with the node, and released if that choice is undone (`VolumeLedger`).
+The volume of a bound claim must be reachable from the node. An unbound claim needs a free volume, or a new one that can
+be provisioned for the node. `VolumeLedger` chooses that volume when the pod is placed, and releases it if the placement
+is undone.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -27,7 +28,7 @@ STORAGE = "node(s) did not have enough free storage"
 class VolumeBindingFilter:
     """The filters that check whether a pod's volumes can be reached, matched or provisioned on a node.
 
-    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    The plugin reuses one instance in all sessions, because a new instance would lose the cached filter results.
     """
 
     def __init__(self, patience_s: float) -> None:
@@ -64,7 +65,7 @@ class VolumeBindingFilter:
         return _need(ask).changed, self._topology.changed
 
     def refuse_far(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Filter out the nodes that cannot reach the pod's volumes that exist or are being provisioned."""
+        """Filter out the nodes that cannot reach a volume of the pod that exists already or is being provisioned."""
         need = _need(ask)
         for reach in need.reaches:
             if reach.rule is not None:
@@ -75,9 +76,7 @@ class VolumeBindingFilter:
             verdict.fail(rows != (node.row if node is not None else -1), UNMATCHED, UNRESOLVABLE)
 
     def refuse_making(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Filter out the nodes for which a volume cannot be provisioned, for the claims that certainly need a new
-        one.
-        """
+        """Filter out the nodes for which no volume can be provisioned, for the claims that must get a new volume."""
         need = _need(ask)
         for requirement in (
             need.requirements[len(need.requirements) - need.made :] if need.may_match else need.requirements
@@ -96,9 +95,9 @@ class VolumeBindingFilter:
 
 
 class VolumeLedger(Ledger):
-    """Chooses the volumes of a pod together with its node.
+    """Chooses volumes for a pod's unbound claims when the pod is placed, and releases them if that is undone.
 
-    They are released if the placement is undone. A pod that is bound keeps them.
+    A pod that is bound keeps its volumes.
     """
 
     lasting = True

@@ -21,7 +21,7 @@ REASON = "node(s) exceed max volume count"
 class VolumeLimitsFilter:
     """The filters for a node's limit of attached volumes, and for missing CSI drivers.
 
-    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    The plugin reuses one instance in all sessions, because a new instance would lose the cached filter results.
     """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
@@ -57,13 +57,11 @@ class VolumeLimitsFilter:
         return need is not None and bool(need.shared)
 
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        """Filter out the nodes whose attachment limit a pod would exceed, for a pod that shares no volume with others.
-
-        The node table stores each limit plus one, so that 0 can mean no limit.
-        """
+        """Filter out the nodes whose attachment limit a pod would exceed, for a pod that shares no volume."""
         need = ask.shape.need
         assert need is not None
         for resource, count in need.volumes:
+            # The node table stores each limit plus one, so that 0 can mean no limit.
             limit = nodes.view_alloc[resource]
             is_full = nodes.view_used[resource] + count >= limit
             verdict.fail(nodes.maths.both(limit > 0, is_full), REASON, UNSCHEDULABLE)

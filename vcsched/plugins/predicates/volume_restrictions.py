@@ -26,7 +26,10 @@ def has_exclusive(ask: Ask) -> bool:
 
 
 def users(ask: Ask) -> Hashable:
-    """Return how many placed pods use each of the pod's ReadWriteOncePod claims. This is the filter's version."""
+    """Return how many placed pods use each of the pod's ReadWriteOncePod claims.
+
+    The cached results of `refuse_second` stay valid while this value is the same.
+    """
     need = ask.shape.need
     return tuple([claim.placed for claim in need.exclusive]) if need is not None else ()
 

@@ -54,8 +54,9 @@ class VolumeScore:
             ssn.batch_node_order.add(plugin, vector=self.score, applies=self.applies)
 
     def applies(self, ask: Ask) -> bool:
-        """Return whether the score applies: a class of the pod's unbound claims has free volumes or reports
-        capacity.
+        """Return whether the storage score applies to a pod.
+
+        It does if an unbound claim of the pod has a storage class that has free volumes or reports its capacity.
         """
         need, storage = ask.shape.need, self._storage
         names = [] if need is None else [requirement.class_name for requirement in need.requirements]
@@ -67,8 +68,9 @@ class VolumeScore:
         )
 
     def _of(self, usage: Sequence[tuple[int, int]]) -> float:
-        """Return a node's weighted score: the mean over storage classes, each given as (requested, available)
-        storage.
+        """Return a node's score, times the weight. `usage` has a (requested, available) pair for each storage class.
+
+        The scores of the classes are averaged.
         """
         if not usage:
             return 0.0
@@ -77,7 +79,10 @@ class VolumeScore:
 
 
 def score_of(shape: Sequence[Point], asked: int, there: int) -> int:
-    """Return the score, 0 to 100, for using `asked` of the storage that is `there`, interpolating `shape` linearly."""
+    """Return the score, 0 to 100, for requesting the amount `asked` of the available storage `there`.
+
+    The score for that utilisation is interpolated linearly between the points of `shape`.
+    """
     used = _FULL if there == 0 or asked > there else asked * _FULL // there
     if used <= shape[0].utilization:
         return 10 * shape[0].score

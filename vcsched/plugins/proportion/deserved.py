@@ -4,11 +4,11 @@ Each round divides the remaining resources among the queues that are not satisfi
 requests, and at most its limit. The rest goes into the next round. A queue is satisfied when it has all that it
 requests, or when a round gave it nothing.
 
-A queue always gets its guarantee, even beyond its requests. The sum of the shares may then exceed the cluster, so that
-a guarantee could not be reclaimed. In that case the guarantees are given out before the division, except under
-`sharesAreLimits`.
+A queue always gets its guarantee, even beyond its requests. The shares may then add up to more than the cluster. All
+queues could be within their shares, and a queue would find no victims to reclaim its guarantee from. So in that case
+the guarantees are given out before the division, except under `sharesAreLimits`.
 
-The results of `water_fill` equal Volcano's to the last bit: remaining times (weight / weights), added queue by queue.
+`water_fill` does its floating-point operations in the same order as Volcano, so that the results are identical.
 """
 
 from typing import NamedTuple
@@ -23,7 +23,10 @@ _ROUNDS = 10_000
 
 
 class Vessels(NamedTuple):
-    """The inputs of `water_fill`: each queue's weight, request, limit and guarantee. Amounts are float64[C, Q]."""
+    """The inputs for dividing the cluster among queues: each queue's weight, request, limit and guarantee.
+
+    Amounts are by resource column and queue.
+    """
 
     weight: FloatArray  # float64[Q]; below 0 counts as 0
     request: FloatArray
@@ -34,13 +37,14 @@ class Vessels(NamedTuple):
 def limits(
     total: FloatArray, guaranteed: FloatArray, guarantee: FloatArray, capability: FloatArray
 ) -> tuple[FloatArray, FloatArray]:
-    """Return two limits for each queue, both float64[C, Q]: one for admission, and one for dividing the cluster.
+    """Return two arrays of limits, by resource and queue: what queues may hold, and the most that they can deserve.
 
-    `total` and `guaranteed` (the sum of all guarantees) are float64[C]. A capability of cpu or memory that is 0 or less
-    is no limit.
+    A queue may hold its own `guarantee` plus what is guaranteed to no queue, up to its `capability`. `total` is the
+    cluster's size and `guaranteed` the sum of all guarantees, both by resource. A capability of cpu or memory that is 0
+    or less is no limit.
 
-    The two limits differ in one case: a resource other than cpu and memory is entirely guaranteed to other queues. The
-    limit for admission is then 0, and the division has no limit (spec 05 §1.1, POS drops the entry).
+    The two arrays differ only for a resource other than cpu and memory that is entirely guaranteed to other queues. As
+    in Volcano, the first limit is then 0 and the second is infinite (spec 05 §1.1).
     """
     capability = capability.copy()
     always = capability[: MEMORY + 1]
@@ -54,9 +58,10 @@ def limits(
 
 
 def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> FloatArray:
-    """Return what each queue deserves of `total` (float64[C]), as float64[C, Q].
+    """Divide `total` among the queues by weight, and return what each deserves, by resource and queue.
 
-    `tolerance` (float64[C]) is the difference below which amounts count as equal.
+    A queue gets at least its guarantee, and otherwise no more than its request and its limit. What it leaves goes to
+    the other queues. `tolerance` has, for each resource, the difference below which amounts count as equal.
     """
     # from here on each queue is a row: rows are added in their order, on which the rounding depends
     weight, request, limit, guarantee = (np.ascontiguousarray(part.T) for part in queues)
@@ -87,9 +92,9 @@ def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> Flo
 
 
 def _fill_beside_guarantees(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> FloatArray:
-    """Divide like `water_fill`, but give a queue its guarantee first wherever that exceeds its part by weight.
+    """Divide like `water_fill`, but without letting the guarantees push the sum of the shares above `total`.
 
-    The other queues divide the rest.
+    A queue whose guarantee exceeds its share by weight gets the guarantee first. The other queues divide the rest.
     """
     aside = nothing = np.zeros_like(queues.guarantee)
     while True:
@@ -109,7 +114,10 @@ def _parts(weight: FloatArray) -> FloatArray | None:
 def admission_limits(
     total: FloatArray, alive: BoolArray, takes_part: BoolArray, capability: FloatArray, guarantee: FloatArray
 ) -> FloatArray:
-    """Return the most that queues may use of `total`, by queue row; 0 for the queues that take no part."""
+    """Return the most that each queue may hold in a cluster of the size `total`, by resource and queue row.
+
+    `alive` marks the rows that have a queue. The result is 0 for a queue that is not marked in `takes_part`.
+    """
     most, _ = limits(total, guarantee[:, alive].sum(axis=1), guarantee, capability)
     return np.where(takes_part, most, 0.0)
 
@@ -127,15 +135,16 @@ def divide(
     group_members: BoolArray,
     kept_free: FloatArray,
 ) -> tuple[FloatArray, FloatArray]:
-    """Return what each queue deserves and the most that it may use, by queue row.
+    """Divide the cluster's `total` among the queues. Return (what each deserves, the most that each may hold).
 
-    Both are 0 for a queue that is not in `takes_part`.
+    Arrays of amounts are by resource and queue row.
 
-    Queues that are confined to the same node groups (see `shared_groups`) first divide these groups among themselves.
-    Each such queue's requests are then cut to what it got.
-
-    `kept_free` has the guarantees, with the guarantees of GPU types summed up. No queue gets a share of another queue's
-    guarantee.
+    - `alive` marks the rows that have a queue, and `takes_part` the queues that get a share. All others get 0.
+    - `group_sizes` and `group_members` describe the node groups to which several queues are confined (see
+      `shared_groups`). These queues first divide their groups among themselves, and each queue's requests are cut to
+      what it got there.
+    - `kept_free` has the guarantees that are kept free even while unused. A guarantee of a GPU type also counts in the
+      plain GPU resource here. No queue gets a share of another queue's guarantee.
     """
     rows = np.flatnonzero(takes_part)
     guaranteed = guarantee[:, alive].sum(axis=1)

@@ -21,10 +21,10 @@ def numbers_of(
     overused: Mapping[str, bool] | None,
     allowance: FloatArray | None = None,
 ) -> Callable[[], QueueNumbers]:
-    """Copy the sums that sessions change, and return a function that computes the queue gauges from the copies.
+    """Return a function that computes the values of the queue gauges, and that another thread may call later.
 
-    If `overused` is None, a queue is overused when it holds something and has reached its `allowance` in every
-    resource.
+    The function reads copies of the queues' current sums. `overused` says by name which queues are overused. If it is
+    None, a queue counts as overused when it holds something and has reached its share, `allowance`, in every resource.
     """
     table, n = ssn.queue_table, ssn.queue_table.n
     held, requested, inqueue = (own[:, :n].copy() for own in (table.charged, table.requested, table.inqueue))

@@ -1,8 +1,8 @@
 """proportion: order, limits and admission of queues by what they deserve (spec 05 §7).
 
-The cluster is divided when a session opens, if an input of the division has changed. What queues hold is always the
-present amount, including pipelined pods, so their order changes during a session. Only queues with jobs take part. A
-queue that is not open admits no jobs.
+The cluster is divided among the queues that have jobs. That is done when a session opens, if an input of the division
+has changed. Queues are ordered by how much of their share they hold at the moment, including pipelined pods, so the
+order changes during a session. A queue that is not open admits no jobs.
 """
 
 import math
@@ -56,11 +56,11 @@ class Proportion(Plugin):
 
     - `deserved`: the queue's share of the cluster, after subtracting the pods of other schedulers. The queue may
       reclaim and keep this amount.
-    - `allowance`: the queue's share of all usable nodes. Beyond this amount the queue borrows. Under `sharesAreLimits`,
-      the allowance is a limit too.
+    - `allowance`: the queue's share of all usable nodes, without that subtraction. Beyond this amount the queue
+      borrows. Under `sharesAreLimits`, the allowance is a limit too.
     - `limit`: the most that the queue may hold, including what it borrows.
 
-    All three are float64[C, rows], by row of the queue table. They are 0 for queues without jobs.
+    All three are arrays by resource column and queue row. They are 0 for queues without jobs.
     """
 
     name = "proportion"
@@ -144,7 +144,7 @@ class Proportion(Plugin):
         ssn.job_enqueued.add(self, self.admitted)
 
     def _register_limits(self, ssn: Session) -> None:
-        """Set what queues may hold: their limits, or under `sharesAreLimits` their allowances."""
+        """Set the most that each queue may hold in this session: its `limit`, or under `sharesAreLimits` its share."""
         if ssn.compat.shares_are_limits:
             ssn.overused.add(self, self.is_overused, hint=self.overuse_hint)
             self._bounds = self._allowance, self._allowance if ssn.compat.loss_starts_anew else self._limit
@@ -162,10 +162,13 @@ class Proportion(Plugin):
             ssn.before_preemption.add(self, partial(self._allow_borrowed, bound))
 
     def _allow_borrowed(self, bound: FloatArray | None) -> None:
-        """Record what each queue holds, and raise `bound` in place to include harmless borrowing.
+        """Raise `bound`, the most that a queue may hold after it preempts, to include what the queue can safely borrow.
 
-        Borrowing is harmless if it does not use resources that other queues' restarting pods have vacated. Without the
-        higher bound, a borrowing queue would have to shrink to its share before it could preempt.
+        While another queue's pods are being recreated, `bound` holds a queue to its share. A borrowing queue would then
+        have to shrink to its share before it could preempt. So it may also keep what it borrows, apart from the
+        resources that those pods have vacated.
+
+        `bound` is changed in place, unless it is None. In both cases, what each queue holds now is recorded.
         """
         shared, _, alive, _, _, requested, *_ = self._inputs
         held = self._ssn.queue_table.charged[:, : len(alive)].copy()
@@ -224,9 +227,10 @@ class Proportion(Plugin):
             self._reported = np.where((most.sum(axis=1) <= shared)[:, None], most, self._due)
 
     def _look_ahead(self, ssn: Session) -> FloatArray:
-        """Compute what each queue may hold once the restarting pods of other queues are back.
+        """Return what each queue will deserve once the pods that other queues are recreating are back.
 
-        Return what each queue deserves at that time.
+        Evictions are limited by these lower shares, because the present ones will not last. The shares are also stored
+        in `_lasting`.
         """
         shared, total, *others = self._inputs
         self._requests.forget(ssn.cluster.lengths.finished)
@@ -279,9 +283,9 @@ class Proportion(Plugin):
         return divide(self._tolerance, shared, alive, in_use, weights, everything, *limits)[0]
 
     def _with_full_demand(self, queue: Queue) -> tuple[FloatArray, list[bool]]:
-        """Divide the cluster as if `queue` requested everything. Normally a share never exceeds the queue's requests.
+        """Divide the cluster as if `queue` requested everything, to judge a job whose pods do not exist yet.
 
-        Return two things:
+        A share never exceeds the queue's requests, so the present shares leave such a job out. Return two things:
 
         - what each queue would then deserve;
         - for each resource, whether another reclaimable queue holds more than it would then deserve.
@@ -310,8 +314,11 @@ class Proportion(Plugin):
     # ------------------------------------------------------------------ order and overuse
 
     def share(self, queue: Queue) -> float:
-        """Return the highest ratio of held to allowance over a queue's resources, or 0 if the queue holds nothing. A
-        queue of weight 0 only borrows, and comes last."""
+        """Return the fraction of its share that a queue holds, in the resource where that is highest.
+
+        The result is 0 if the queue holds nothing. A queue of weight 0 can only borrow, and gets infinity so that it
+        comes last.
+        """
         row = queue.row
         share = 0.0 if queue.weight > 0 or self._ssn.compat.shares_are_limits else math.inf
         for charged, allowance, least in self._plain_terms:
@@ -323,11 +330,11 @@ class Proportion(Plugin):
         return share
 
     def first(self, a: Queue, b: Queue) -> int:
-        """Compare two queues: the higher priority comes first, then the smaller share."""
+        """Compare two queues: the higher priority comes first, then the queue that holds less of its share."""
         return compare(b.priority, a.priority) or compare(self.share(a), self.share(b))
 
     def is_overused(self, queue: Queue) -> bool:
-        """Return whether the queue holds its allowance of every resource, including `pods`."""
+        """Return whether the queue has reached its share of every resource, including `pods`."""
         row = queue.row
         overused = bool(queue.jobs) and not self._usable.has_unmet(queue)
         for charged, allowance, least in self._terms:
@@ -338,10 +345,10 @@ class Proportion(Plugin):
         return overused
 
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether adding `wanted` would take the queue beyond its share of one of the main resources.
+        """Return whether adding `wanted` would take the queue beyond its share, in a main resource such as GPUs.
 
-        The queue must exceed both its allowance and what its weight alone would give it. The allowance alone is not
-        enough: it is capped by the requests of existing pods, but a job may get its pods only after admission.
+        The queue must exceed both its computed share and what its weight alone would give it. The computed share is
+        capped at the requests of existing pods, so it is too low for a job that gets its pods only after admission.
         """
         row = queue.row
         for column, amount in self._types.main(wanted).items():
@@ -352,10 +359,10 @@ class Proportion(Plugin):
         return False
 
     def is_reached(self, queue: Queue) -> bool:
-        """Return whether the queue would exceed its share with one more pod of the average size of its pending pods.
+        """Return whether the queue has used up its share, so that its next job would borrow.
 
-        This avoids checking each job of a long backlog. The share must be exceeded for every GPU type, because a job
-        without pods may need any.
+        To avoid checking each job of a long backlog, the test uses one pod of the average size of the pending pods. The
+        share of every GPU type must be used up too, because a job without pods might need any type.
         """
         row, requested = queue.row, self._ssn.queue_table.cells.requested
         pods = max(1.0, requested[PODS][row] - self._charged[PODS][row])
@@ -365,7 +372,7 @@ class Proportion(Plugin):
         return not self._usable.has_unmet(queue) and all(self.exceeds(queue, each) for each in (average, *by_type))
 
     def wants(self, queue: Queue) -> bool:
-        """Return whether the queue might reclaim for some pod: it is open, and has not reached its allowance."""
+        """Return whether the queue might reclaim for some pod: it is open, and has not reached its share."""
         return self._is_open(queue) and (self._ssn.compat.shares_are_limits or not self.is_overused(queue))
 
     def overuse_hint(self, queue: Queue) -> RetryHint:
@@ -374,15 +381,16 @@ class Proportion(Plugin):
     # ------------------------------------------------------------------ limits of placement
 
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
-        """Return whether the queue is open and may hold the task.
+        """Return whether the queue is open, and may hold the task without taking other queues' unused guarantees.
 
-        Partially bound gangs may exceed the queue's allowance. Two other kinds of task only have to fit the queue's
-        limit:
+        Normally the task must fit the queue's `limit`. Under `sharesAreLimits` it must fit the queue's share instead,
+        except in these cases:
 
-        - A task that no node could take. The allowance does not include such a task. The task passes here, so that its
-          reason for waiting comes from the nodes and autoscalers see the task.
-        - A task for which pods were evicted. Shares follow requests, so the evictions themselves can shrink the
-          allowance of the task's queue.
+        - The task completes a partially bound gang.
+        - No node could take the task, so the share does not include its request. Letting it pass means that the nodes
+          refuse it instead, which gives the user the real reason and lets autoscalers see the task.
+        - Pods were evicted for the task. Shares follow requests, so the evictions themselves may have shrunk the share
+          of the task's queue.
         """
         if not self._is_open(queue) or (self._guarantees.columns and self._guarantees.short(queue, task)):
             return False
@@ -392,7 +400,10 @@ class Proportion(Plugin):
         return (is_nominated or self._usable.is_unmet(queue, task)) and self.is_within_limit(queue, task)
 
     def _is_exchange(self, queue: Queue, task: Task) -> bool:
-        """Return whether the task exceeds the limit, but only replaces its victims."""
+        """Return whether a task may exceed its queue's limit, because it only replaces the victims evicted for it.
+
+        The result is False for a task that fits the limit anyway, or that exceeds a capability.
+        """
         if not self._guarantees.is_exchange(queue, task, self._limit) or self.is_within_limit(queue, task):
             return False
         return self.is_within_capability(queue, task) and self._divided_excess(queue, task) is None
@@ -401,11 +412,17 @@ class Proportion(Plugin):
         return surplus.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
 
     def is_within_limit(self, queue: Queue, task: Task) -> bool:
-        """Return whether the limit covers what the queue is charged and the task."""
+        """Return whether the task fits its queue's limit, on top of what the queue holds.
+
+        The limit is the queue's capability, or the cluster without other queues' guarantees if that is less.
+        """
         return self._covers(self._limit, queue, task)
 
     def fits_lastingly(self, queue: Queue, task: Task) -> bool:
-        """Return whether the queue may still hold the task when the victims that are evicted for it have gone."""
+        """Return whether a preemptor will still fit its queue's limit by the time that its victims have terminated.
+
+        The limit may be lower by then, because pods that other queues are recreating will be back.
+        """
         bound = self._lasting_bound if self._is_open(queue) else self._lasting[1]
         return self._covers(bound, queue, task) or self._is_exchange(queue, task)
 
@@ -425,7 +442,7 @@ class Proportion(Plugin):
         return excess_by_divided_charges(self._ssn, task, queue.name, lambda name: name == queue.name, held, limit)
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """Return a retry hint for the resource that refuses the task, or None if any change may suffice."""
+        """Return a retry hint for a task that its queue has refused, or None to retry the task after any change."""
         if self._is_open(queue):
             for column, amount in task.request.items:
                 place = _is_partially_bound(task), queue.row, column
@@ -457,7 +474,7 @@ class Proportion(Plugin):
 
     @override
     def protection(self, job: Job, victim: Task, now: float) -> str:
-        """Return a note if a job may not evict only because pods of other queues were just deleted and may come back.
+        """Return a sentence if a job may not evict because another queue's pods were just deleted and may come back.
 
         Otherwise return "".
         """
@@ -487,7 +504,7 @@ class Proportion(Plugin):
     # ------------------------------------------------------------------ admission
 
     def vote(self, job: Job) -> int:
-        """Permit a job if its minimum fits its queue's limit beside the running jobs and those admitted before."""
+        """Vote to admit a job if its minimum fits its queue's limit, on top of the running and the admitted jobs."""
         queue = job.queue
         assert queue is not None, "only attached jobs are asked about"
         if not self._is_open(queue):
@@ -509,9 +526,7 @@ class Proportion(Plugin):
         return REJECT
 
     def _why_not_admitted(self, queue: Queue, found: list[Excess], needs: Needs) -> Why:
-        """Explain why a job is not admitted: by its queue's capability, others' guarantees, or the size of the
-        cluster.
-        """
+        """Explain a refused admission by the queue's capability, other queues' guarantees, or the cluster's size."""
         return self._why_at_limit(queue, found, needs) or held_for_admitted()
 
     def admitted(self, job: Job) -> None:
@@ -555,8 +570,8 @@ def _is_in_use(queue: Queue) -> bool:
 
 
 def _is_partially_bound(task: Task) -> bool:
-    """Return whether a pod completes a partially bound gang. `Job.partially_bound` alone does not show that, because it
-    stays set until the session ends."""
+    """Return whether a pod belongs to a gang that is partially bound at this moment."""
+    # `Job.partially_bound` alone does not show that, because it stays set until the session ends.
     return task.job is not None and task.job.partially_bound and not task.job.is_whole()
 
 

@@ -26,10 +26,10 @@ def without_gaps(
     requested: FloatArray,
     *limits: np.ndarray,
 ) -> FloatArray:
-    """Return what each queue deserves of `total`, allowing for requests that may come back.
+    """Return what each queue deserves of `total` if the requests that have recently dropped come back.
 
-    `most` has the recent peaks of the queues' requests. The result is the lower of `deserved` and the shares that these
-    peaks would give.
+    `most` has the recent peaks of the queues' requests. The result is the lower of the present shares, `deserved`, and
+    the shares that these peaks would give. The other arguments are those of `divide`.
     """
     gaps = (most - requested >= tolerance[:, None]) & alive
     if not (gaps & (requested - deserved < tolerance[:, None])).any():
@@ -44,10 +44,10 @@ def beside_restarts(
 ) -> FloatArray:
     """Return what each queue can hold without using resources that restarting pods of other queues have vacated.
 
-    - `most_held`: the recent peak of `held`.
-    - `gaps`: the requests that may come back.
+    - `held`, `most_held`: what each queue holds now, and the recent peak of that.
+    - `gaps`: how far each queue's requests are below their recent peak.
 
-    A pod that was only pending has vacated nothing.
+    Only resources that a queue really held count as vacated. The request of a deleted pod that was pending does not.
     """
     vacated = np.clip(gaps, 0.0, most_held - held)
     by_others = vacated.sum(axis=1, keepdims=True) - vacated

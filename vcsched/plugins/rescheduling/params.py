@@ -24,8 +24,8 @@ class Percent(NamedTuple):
 class Params(NamedTuple):
     """The parameters of `lowNodeUtilization`.
 
-    Nodes below `thresholds` take pods from nodes above `targets`. Pods with at least the priority of `threshold_class`
-    are not evicted.
+    Pods are moved from nodes whose utilisation is above `targets` to nodes below `thresholds`. Pods with at least the
+    priority of the PriorityClass `threshold_class` are not evicted.
     """
 
     thresholds: Percent = Percent(100, 100)

@@ -1,7 +1,7 @@
 """rescheduling: names victims for the shuffle action once per interval (spec 05 §16).
 
-Needs the measured load of nodes; a node without a fresh measurement is neither busy nor idle. Only preemptable pods
-are named, and plugins that protect pods can still remove them.
+The plugin needs the measured load of nodes. A node without a fresh measurement counts as neither busy nor idle. Only
+preemptable pods are named, and a plugin that protects pods can still veto their eviction.
 """
 
 from collections.abc import Sequence

@@ -1,7 +1,7 @@
 """lowNodeUtilization: evicts pods from busy nodes, as many as fit the idle nodes (spec 05 §16).
 
-It starts with the least important pods of the busiest nodes, and stops when a node is below its target or the idle
-nodes would reach theirs.
+The least important pods of the busiest nodes go first. A node loses no more pods once it is below the target
+utilisation. All evictions stop when the evicted pods would bring the idle nodes up to that target.
 """
 
 from collections.abc import Iterable, Sequence
@@ -117,8 +117,9 @@ class Utilization:
 
 
 def _rank(task: Task) -> tuple[bool, int, int, float, str]:
-    """Return a pod's eviction sort key: no priority comes first, then the lowest priority, then the lowest QoS
-    class.
+    """Return the key by which pods are sorted for eviction.
+
+    Pods without a priority come first, then the lowest priority, then the lowest QoS class.
     """
     priority = task.pod.spec.priority
     try:

@@ -1,11 +1,12 @@
-"""Gives a starving borrower a protected time window, called its *turn*, in which the job can start.
+"""Gives a *turn* to a borrowing job that has waited for `starving-after`: a period in which it can get started.
 
-Without a turn, busy queues within their own shares would take the job's nodes as the nodes are drained. These queues
-would also evict the job as soon as it started. During a turn, these queues must respect the job's reservation, and the
-job's pods are bound with a minimum run time.
+Without a turn, queues within their own shares would take the job's reserved nodes as the nodes are drained. These
+queues would also reclaim from the job as soon as it started. During a turn, these queues must respect the job's
+reservation, and the job's pods are bound with a minimum run time.
 
-The longer a job has waited, the longer its turn, so eventually a turn outlasts any drain. After a turn, the job's queue
-must pause before it gets another. The pause bounds what one queue can cost the other queues, whatever it submits.
+The longer a job has waited, the longer its turn, so eventually a turn lasts long enough to drain the nodes. After a
+turn, the job's queue must pause before it gets another. The pause bounds what one queue can cost the other queues,
+whatever it submits.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -23,16 +24,17 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.kept import ActiveReservation
 
 FRACTION: Final = 1 / 6
-"""The length of a turn as a fraction of the job's wait. It is the same fraction of the time between two turns."""
+"""The length of a turn as a fraction of the job's wait. A queue also spends at most this fraction of time in turns."""
 SHORTEST_S: Final = 7200.0
 RUNTIME: Final = "1h"
 """The minimum run time that a job gets if it starts in its turn and states none itself."""
 
 
 class BorrowerWindows:
-    """The time windows (turns) in which starving jobs that borrow are protected from other queues.
+    """Tracks turns: the periods in which a borrowing job that has waited too long is protected from other queues.
 
-    They survive a configuration reload. After a restart, each queue can have a new turn at once.
+    Turns, and the pauses between a queue's turns, survive a configuration reload. After a restart, each queue can have
+    a new turn at once.
     """
 
     _ssn: Session
@@ -44,11 +46,11 @@ class BorrowerWindows:
         self._next_at: dict[tuple[str, bool], float] = {}
 
     def take_over(self, earlier: BorrowerWindows) -> None:
-        """Continue the protected time windows of the previous configuration, and the pauses between them."""
+        """Continue the turns, and the pauses between them, of `earlier`, the instance of the previous configuration."""
         self._until, self._next_at = earlier._until, earlier._next_at
 
     def begin(self, ssn: Session) -> bool:
-        """Start a session, and return whether the protected time window of some job has run out."""
+        """Start a session, and return whether the turn of some job has run out."""
         self._ssn, count = ssn, len(self._until)
         self._next_at = {key: at for key, at in self._next_at.items() if at > ssn.now}
         self._until = {uid: at for uid, at in self._until.items() if at > ssn.now}
@@ -57,36 +59,33 @@ class BorrowerWindows:
         return len(self._until) < count
 
     def is_of(self, job: Job) -> bool:
-        """Return whether a job's protected time window (its turn) is open now.
-
-        During the window, other queues must respect the job's reservation.
-        """
+        """Return whether a job has a turn now, so that other queues must respect its reservation."""
         return job.uid in self._until
 
     def offer(self, active: ActiveReservation) -> None:
-        """Begin a protected time window (a turn) for a starving borrower, if the job qualifies.
+        """Begin a turn for the borrowing job that has the reservation `active`, if the job qualifies.
 
         The main conditions are:
 
         - The job's queue is not pausing after an earlier turn.
-        - Each pod that the job waits for, and whose end time is known, ends within the window.
-        - The job's pods have waited long too, so that no turn follows right after an eviction.
+        - None of the pods that the job waits for is known to outlast the turn.
+        - A pending pod of the job has itself waited for `starving-after`. So a job that was just evicted gets no turn.
         """
         ssn, key = self._ssn, (active.rank.queue, active.rank.is_gang)
         if key in self._next_at or not protection_limit_s(active.queue, ssn.queues):
             return
         are_pods_new = all(task.created > ssn.now - self._starving_s for task in active.job.pending.values())
-        if are_pods_new or self._shields(active):
+        if are_pods_new or self._would_shield_borrowed_pods(active):
             return
         length_s = max(SHORTEST_S, FRACTION * (ssn.now - active.job.created))
         if active.last_known_end(ssn.now) < ssn.now + length_s:
             self._until[active.uid], self._next_at[key] = ssn.now + length_s, ssn.now + length_s / FRACTION
 
-    def _shields(self, active: ActiveReservation) -> bool:
-        """Return whether the job's queue runs more than its own share on the reserved nodes.
+    def _would_shield_borrowed_pods(self, active: ActiveReservation) -> bool:
+        """Return whether the pods that the job's own queue runs on the reserved nodes exceed that queue's own share.
 
-        A protected window for the job would then keep other queues from reclaiming the pods on these nodes. The
-        reservation drains these nodes even without a window.
+        The job then gets no turn, because a turn would keep other queues from reclaiming these pods. The reservation
+        drains the nodes even without a turn.
         """
         ssn, queue = self._ssn, active.queue
         if queue is None or not ssn.queue_shares.exist:
@@ -98,13 +97,13 @@ class BorrowerWindows:
         return main is not None and held.get(main, 0.0) > own[main]
 
     def end(self, active: ActiveReservation) -> None:
-        """Close the protected time window of a job that no longer waits, if the job has a window."""
+        """End the turn of a job that no longer waits, if it has one."""
         self._until.pop(active.uid, None)
 
     def annotations(self, task: Task) -> dict[str, str] | None:
-        """Return the minimum run time annotation for a pod that is bound during its job's protected window, or None.
+        """Return the minimum run time annotation for a pod that is bound during its job's turn, or None.
 
-        Only the pods up to the job's minimum get the annotation.
+        Only the pods up to the job's minimum get the annotation, and only if they have no minimum run time already.
         """
         if (job := task.job) is None or not self.is_of(job) or min_runtime_s(task, self._ssn.queues):
             return None

@@ -1,11 +1,11 @@
 """Limits how many nodes a job may reserve, and which nodes.
 
-- A job within its queue's own share is limited by that share.
+- A job within its queue's own share may reserve any number of nodes, but a queue may have only a few such reservations.
 - Among the other jobs, the first gang and the first single pod may reserve any number of nodes.
-- Further jobs may reserve only a fraction of the cluster.
+- Further jobs may reserve only a small fraction of the cluster together.
 
-An existing reservation counts against a job only if the job can use the reserved nodes and does not outrank the
-reservation. The reservation of a single pod never counts against a gang.
+An existing reservation counts against a job only if the job can use the reserved nodes and may not take them over (see
+`outranks`). The reservation of a single pod never counts against a gang.
 """
 
 from math import inf
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.table import ReservationTable
 
 FURTHER_FRACTION: Final = 0.02
-"""The fraction of all nodes that may be reserved once there is more than one reservation of a kind."""
+"""The fraction of all nodes that may be reserved once a second gang, or a second single pod, reserves."""
 FIRST_FRACTION: Final = 0.5
 """The fraction of all nodes that may be reserved after a queue's first reservation, if no plugin computes shares."""
 LARGE_PLAN_FRACTION: Final = 0.25
@@ -42,7 +42,7 @@ In a large cluster the limit is `FURTHER_FRACTION` of the number of nodes, if th
 
 
 def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> float:
-    """Return the most nodes that a job may reserve. A reservation that the job already has is not counted."""
+    """Return the most nodes that a job may reserve, given the other jobs' reservations. It may be infinity."""
     if not table.all:
         return inf
     if not _fit_capabilities(ssn, table, job, rank):
@@ -68,31 +68,31 @@ def _is_rival(other: ActiveReservation, job: Job, usable: BoolArray) -> bool:
 
 
 def is_too_distant(ssn: Session, job: Job, plan: Plan, horizon_s: float) -> bool:
-    """Return whether a plan starts too far in the future to be worth reserving.
+    """Return whether a job's planned start is too far in the future to keep nodes idle for it.
 
-    For a large plan (see `many_nodes`) the limit is `horizon_s`. A plan with half as many nodes may start twice as far
-    ahead, and so on.
+    A plan with a quarter or more of the nodes that the job can use must start within `horizon_s`. A plan with an eighth
+    may start twice as far ahead, and so on.
     """
     wait_s = plan.at - ssn.now
     return wait_s > horizon_s and wait_s * len(plan.parts) > horizon_s * many_nodes(ssn, job)
 
 
 def many_nodes(ssn: Session, job: Job) -> float:
-    """Return the least number of nodes at which a job's plan counts as large."""
+    """Return the number of nodes from which a job's reservation counts as large: a quarter of those it can use."""
     return LARGE_PLAN_FRACTION * int(_usable_nodes(ssn, job).sum())
 
 
 def _ahead_of(job: Job, rank: Rank, among: Iterable[ActiveReservation]) -> list[ActiveReservation]:
-    """Return the reservations of other jobs that a job does not outrank."""
+    """Return the reservations in `among` that a job must respect: those of other jobs whose nodes it may not take."""
     return [other for other in among if other.job is not job and not outranks(rank, other)]
 
 
 def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> set[str]:
-    """Return the names of the nodes that a job's plan must not use.
+    """Return the names of the nodes that a job must not reserve, because of reservations that go before it.
 
-    The job must respect each reservation that it does not outrank. So these nodes are closed:
+    For each reservation that the job may not displace (see `outranks`), these are:
 
-    - the nodes of such a reservation;
+    - the nodes of that reservation;
     - the nodes on which the job's pods would block the reserved gang through anti-affinity.
     """
     ahead = _ahead_of(job, rank, table.all.values())
@@ -105,7 +105,7 @@ def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> se
 
 
 def _fit_capabilities(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> bool:
-    """Return whether the capabilities of a job's queue let it run at the same time as the jobs ahead of it."""
+    """Return whether a job fits each of its capabilities together with the reserved jobs that go before it."""
     for capability in ssn.limits.over(job):
         under = [other for other in table.all.values() if capability.covers(other.job)]
         others = [other.wanted | capability.per_job(other.job) for other in _ahead_of(job, rank, under)]
@@ -117,9 +117,7 @@ def _fit_capabilities(ssn: Session, table: ReservationTable, job: Job, rank: Ran
 
 
 def _usable_nodes(ssn: Session, job: Job) -> BoolArray:
-    """Return a mask of the nodes that could ever take one of a job's pods. For a job without pods, that is all
-    nodes.
-    """
+    """Return a mask of the nodes that could ever take one of a job's pending pods; all nodes if it has none."""
     table, pools, groups = ssn.node_table, ssn.usable.pools(), ssn.usable.groups_of(job)
     usable = np.full(table.n, not job.pending)
     for form in {task.form for task in job.pending.values()}:

@@ -1,4 +1,7 @@
-"""Plans a reservation for a gang with a hard topology: the nodes of each of its parts are in one domain."""
+"""Plans a reservation for a gang that has hard topology constraints.
+
+The gang, and each sub-group or segment with such a constraint, gets its nodes within one domain.
+"""
 
 from collections.abc import Collection
 from math import inf
@@ -26,10 +29,13 @@ def plan_in_domains(
     among: list[int] | None,
     not_before: float,
 ) -> Plan | None:
-    """Return the earliest plan for the tasks that belong to a part of a gang, within its topology constraint.
+    """Return the earliest reservation plan for the `tasks` of `part`, within its topology constraint, or None.
 
-    The arguments are those of `make_plan`. The `DOMAINS` domains with the most free slots now are compared by amounts,
-    and trials only confirm the earliest. If all of them fail, the next `DOMAINS` follow.
+    `part` is a whole gang, a sub-group or a segment. The other arguments are those of `make_plan`.
+
+    Domains are examined in batches of `DOMAINS`, those with the most free resources first. Within a batch, the start in
+    each domain is estimated from resource amounts alone. A full dry run is made only for a domain that could beat the
+    best plan so far. The next batch is examined only if no domain of this batch has a plan.
     """
     constraint = part.constraint
     if constraint is None or not constraint.is_hard:
@@ -57,7 +63,11 @@ def _plan_parts(
     rows: list[int] | None,
     not_before: float,
 ) -> Plan | None:
-    """Plan the inner parts one after another, on different nodes."""
+    """Return a reservation plan for the `tasks` of `part` on the nodes in `rows`, or None.
+
+    If sub-groups or segments inside `part` have hard topology constraints, they are planned one after another, on
+    different nodes. Otherwise all tasks are planned together.
+    """
     if not any(
         each.constraint is not None and each.constraint.is_hard for inner in part.parts for each in inner.walk()
     ):
@@ -77,7 +87,11 @@ def _plan_parts(
 def _domains(
     ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], among: list[int] | None
 ) -> list[list[int]]:
-    """Return the rows of each widest allowed domain whose empty nodes would hold the tasks, within `among`."""
+    """Return the domains in which to try to reserve for `tasks`, each as a list of usable node rows.
+
+    These are the widest domains that the constraint of `part` allows, and that could hold the tasks if their nodes were
+    empty. The domains with the most free resources come first. Nodes in `taken` or outside `among` do not count.
+    """
     constraint, table = part.constraint, ssn.node_table
     assert constraint is not None
     tree = constraint.tree

@@ -7,7 +7,7 @@ There are two kinds of such pods:
 - A *rival*, which cannot run at the same time as the gang, such as another user of a ReadWriteOncePod claim. A rival is
   kept off all nodes.
 
-If such pods already run, the `plan` waits for them to end.
+If such pods already run, the reservation waits for them to end.
 """
 
 from typing import TYPE_CHECKING, Any, Final
@@ -36,7 +36,7 @@ EVERYWHERE: Final[Domain] = "", ""
 
 
 class Exclusions:
-    """The topology domains that other pods must stay out of, so that they do not block the pods of one plan."""
+    """The topology domains that other pods must stay out of, so that they do not block one reserved gang."""
 
     def __init__(self, ssn: Session, plan: Plan) -> None:
         self._planned = [(task, ssn.nodes[name].labels) for name, part in plan.parts.items() for task in part.tasks]
@@ -48,7 +48,11 @@ class Exclusions:
                     self._domains.setdefault(term, set()).add((key, labels[key]))
 
     def closed_to(self, task: Task, terms: list[PodTerm], rivals: list[Task]) -> Iterator[Domain]:
-        """Yield the domains that a pod must stay out of. `terms` are its `wide_terms`, and `rivals` its `rivals_of`."""
+        """Yield the domains, as (topology key, value), in which a pod would block the reserved gang.
+
+        `terms` is the result of `wide_terms` for the pod, and `rivals` that of `rivals_of`. The domain `EVERYWHERE`
+        means that the pod may not start on any node.
+        """
         if not self._tasks.isdisjoint(rivals):
             yield EVERYWHERE
         for term, domains in self._domains.items():
@@ -68,7 +72,7 @@ def wide_terms(ssn: Session, task: Task) -> list[PodTerm]:
 
 
 def rivals_of(task: Task) -> list[Task]:
-    """Return the pods that cannot run at the same time as this one."""
+    """Return the pods that cannot run at the same time as `task`, such as other users of its ReadWriteOncePod claim."""
     return [rival for kind in task.held for rival in kind.rivals(task)]
 
 
@@ -78,7 +82,7 @@ def is_in(node: Node, domains: Collection[Domain]) -> bool:
 
 
 def refuse_domains(domains: Collection[Domain], nodes: Nodes, verdict: Any) -> None:
-    """Fail the nodes of these domains."""
+    """Filter out the nodes in `domains`, in which a pod would block a reserved gang."""
     if EVERYWHERE in domains:
         verdict.fail(True if isinstance(nodes, OneNode) else np.ones(nodes.k, dtype=np.bool_), RIVALS, UNSCHEDULABLE)
         return

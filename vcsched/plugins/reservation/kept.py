@@ -6,8 +6,8 @@ Other pods may use what the gang does not need:
   there.
 - In the queue: the share that remains once these pods have ended and the gang runs.
 
-If the gang is within its queue's share, only pods with known end times count on nodes, because any pod may be the next
-to end.
+For a gang within its queue's own share, the rule on nodes is stricter. Only pods with known end times count as ending
+in time, because a guess about which pod ends next may be wrong.
 """
 
 from collections.abc import Callable
@@ -46,20 +46,20 @@ KnownEnds = Callable[["list[Task]", float], "dict[Task, float]"]
 class ActiveReservation:
     """The reservation of one gang: its nodes, and the part of its queue's limits that the gang needs.
 
-    - `tasks`: the pods that the gang needs to start.
-    - `conflict_kinds`: the union of the `conflict_kinds` of these pods.
-    - `number`: lower for older reservations.
-    - `wanted`: what the gang needs of its queue's limits.
-    - `lends`: whether evictable pods (guests) may run on the reserved nodes until the gang can start.
+    - `plan`: the reserved nodes, and the gang's expected start.
+    - `number`: a serial number, which is lower for older reservations.
+    - `wanted`: what the gang needs of its queue's limits, by resource column.
+    - `conflict_kinds`: the ways in which the gang's pods can conflict with other pods, such as over host ports.
+    - `lends`: whether guests may run on the reserved nodes until the gang can start.
     - `spare`: for each node and resource column, what other pods may use in addition to the idle amount. The value is
       negative where idle resources are reserved.
     - `leaving`: the pods that are expected to end before the gang starts.
-    - `earliest`: the time by which a pod that borrows reserved resources must end. For a gang within its queue's own
-      share, guessed end times are ignored here, because the real ends may come much sooner.
-    - `checked_at`: the monotonic time of the last trial.
-    - `is_suspect`: whether a node has changed since that trial in a way that may rule the gang out.
-    - `passed`: the keys of the jobs that lost these nodes to a job of their own queue. These jobs may not take the
-      nodes back from another queue, because that would form a cycle.
+    - `earliest`: the time by which a borrowing pod of another queue must end, if it is to use reserved resources. For a
+      gang within its queue's own share, guessed end times are ignored here, because the pods may end much sooner.
+    - `checked_at`: the steady time of the last dry run that confirmed the plan.
+    - `is_suspect`: whether a node has changed since that dry run in a way that may keep the gang from starting.
+    - `passed`: the keys of the jobs that lost these nodes to a job of their own queue. These jobs may not displace this
+      reservation from another queue, because the jobs could then displace each other in a cycle.
     """
 
     def __init__(
@@ -86,7 +86,10 @@ class ActiveReservation:
         self.refresh(ssn)
 
     def refresh(self, ssn: Session) -> bool:
-        """Recompute `rows`, `spare`, `leaving` and `is_suspect`. Returns False if one of the nodes is gone."""
+        """Recompute what the reservation withholds on its nodes, from their current pods.
+
+        This sets `rows`, `spare`, `leaving`, `earliest` and `is_suspect`. Return False if one of the nodes is gone.
+        """
         nodes = [ssn.nodes[name] for name in self.plan.parts if name in ssn.nodes]
         self.rows = [node.row for node in nodes]
         if len(nodes) < len(self.plan.parts):
@@ -118,7 +121,7 @@ class ActiveReservation:
         return True
 
     def last_known_end(self, now: float) -> float:
-        """Return the latest known end among the awaited pods; 0 if none is known."""
+        """Return the latest known end time among the pods that the gang waits for; 0 if none is known."""
         return max(self._known_ends(self.plan.awaited(), now).values(), default=0.0)
 
     def passers_in(self, plan: Plan) -> list[Job]:
@@ -132,9 +135,7 @@ class ActiveReservation:
         return [job for job in jobs if job is not None and job.queue is self.queue and job.priority > self.priority]
 
     def hold(self) -> Hold:
-        """Return the reservation as a `Hold`. A `Hold` records withheld idle resources, to explain why other
-        jobs wait.
-        """
+        """Return the reservation as a `Hold`, a record of withheld resources that explains why other jobs wait."""
         amounts = np.maximum(-np.array(self.spare), 0.0)
         purpose = IN_TURN if self.rank.has_turn else PURPOSE
         at, rows = self.plan.at, tuple(self.rows)
@@ -168,9 +169,10 @@ def precedence(kept: ActiveReservation) -> tuple[int, int]:
 
 
 def missing_in(ssn: Session, queues: Container[str], reservations: Sequence[ActiveReservation]) -> dict[int, float]:
-    """Return how much of a queue limit must stay unused so that all these reservations can start in time.
+    """Return how much of a queue limit must stay unused now, so that each of these reservations can start on time.
 
-    The result is by resource column. `queues` names the queues that the limit covers.
+    The result is by resource column. What running pods will free before a reservation's start is subtracted from its
+    needs. `queues` is the limit: a `Capability`, or the names of the queues that it covers.
     """
     missing: dict[int, float] = {}
     balance: dict[int, float] = {}
@@ -188,8 +190,9 @@ def missing_in(ssn: Session, queues: Container[str], reservations: Sequence[Acti
 
 
 def increased(request: Request, missing: dict[int, float]) -> Request:
-    """Return a request plus the `missing` amounts, but only in the resources that it requests.
+    """Return a pod's request plus `missing`, the amounts that reservations need of its queue's limit.
 
-    A pod without GPUs thus never waits for a gang that lacks only GPUs.
+    Only the resources that the pod requests are increased. So a pod without GPUs never waits for a gang that lacks only
+    GPUs.
     """
     return request_of({c: amount + missing.get(c, 0.0) if amount > 0 else amount for c, amount in request.items})

@@ -30,9 +30,9 @@ PROTECTING: Final = ("pdb", "cdp", "conformance")
 
 
 class Guests:
-    """The evictable pods (guests) that run on reserved nodes until the reserving gang can start.
+    """Tracks guests: the pods that run on reserved nodes, and are evicted when the reserving gang can start.
 
-    `are_allowed` says whether nodes are lent in this session.
+    `are_allowed` says whether nodes are lent to guests in this session.
     """
 
     _ssn: Session
@@ -74,9 +74,9 @@ class Guests:
         )
 
     def note_bind(self, task: Task, host: Job | None) -> dict[str, str] | None:
-        """Record that a pod is being bound, and return the annotations for the bind.
+        """Record whether a pod that is being bound is a guest. Return the annotation that marks a guest, or None.
 
-        `host` is the gang on whose reserved node the pod runs as an evictable guest. It is None if the pod is no guest.
+        `host` is the gang on whose reserved node the pod runs as a guest. It is None if the pod is not a guest.
         """
         if host is None:
             self._hosts.pop(task.uid, None)  # an earlier bind may have failed
@@ -93,14 +93,14 @@ class Guests:
         return job.uid in self._hosts.values()
 
     def keep_for_good(self, uid: str) -> None:
-        """Stop treating any pod as a guest of the gang with this uid. The gang can then no longer evict these pods."""
+        """Turn the guests of the gang with this uid into ordinary pods, which the gang can no longer evict."""
         self._hosts = {pod: host for pod, host in self._hosts.items() if host != uid}
 
     def end_of(self, guest: Task) -> float:
-        """Return the end time that a plan assumes for a guest, an evictable pod on a reserved node.
+        """Return the end time that the planner assumes for a guest, which can be evicted at any moment.
 
-        The time is a tiny moment after now, so that the plan prefers empty nodes. A guest that has run longer gets a
-        slightly later time, so that the plan prefers the guests that lose the least work.
+        The time is a tiny moment after now, so that the planner prefers nodes without guests. A guest that has run
+        longer gets a slightly later time, so that the planner prefers to evict the guests that lose the least work.
         """
         now, started = self._ssn.now, guest.pod.status.start_time
         ran_s = 0.0 if started is None else max(0.0, now - started.timestamp())
@@ -130,7 +130,10 @@ class Guests:
         return True
 
     def _protected(self, preemptor: Task, guests: list[Task]) -> list[Task]:
-        """Return the guests that may not be evicted together with the others."""
+        """Return those of `guests` that must not be evicted, such as for a disruption budget or a cooldown time.
+
+        The guests are judged together, so a budget may allow some of them and protect the rest.
+        """
         ssn = self._ssn
         allowed = [task for task in guests if task.preemptable and not is_critical(task) and not is_refused(ssn, task)]
         for entry in ssn.preemptable.registered:

@@ -1,8 +1,10 @@
 """The job order of the reservation plugin: small jobs first, with ageing.
 
-A job is ordered as if it had been created later, by a handicap that grows with its size. A job that needs a whole node
-or more has the full handicap, so gangs are ordered by age among themselves. No job is overtaken by one that was created
-more than the full handicap later. The key does not depend on the clock, so the order of blocked jobs stays cached.
+A job is ordered as if it had been created later, by a *handicap* that grows with its size. A job that needs a whole
+node or more has the full handicap, so such jobs are ordered by age among themselves. A job can therefore be overtaken
+only by jobs that were created less than the full handicap after it.
+
+The sort key does not depend on the current time, so the order of blocked jobs stays cached.
 """
 
 from itertools import islice
@@ -29,7 +31,7 @@ class SizeOrder:
         self._largest: dict[str, float] = {}  # by resource, the most that one node has
 
     def begin(self, ssn: Session) -> None:
-        """Measure the largest node again if the cluster's capacity has changed, which also invalidates cached keys."""
+        """Start a session. If the cluster's size has changed, measure the largest node again, in each resource."""
         total = ssn.total.tobytes()
         if total != self._total:
             self._total = total
@@ -37,7 +39,10 @@ class SizeOrder:
             self._largest = {name: most[column] for name, column in ssn.space.index.items() if most[column] > 0}
 
     def key(self, job: Job) -> float:
-        """Return a job's place in the order. Jobs with reserved nodes come first, and jobs that run come last."""
+        """Return a job's sort key: its creation time plus a delay that grows with its size.
+
+        Jobs with reserved nodes come before all others, and jobs that have their minimum come last.
+        """
         if job.is_ready():
             return inf
         if job.reserved is not None:
@@ -49,7 +54,10 @@ class SizeOrder:
         return compare(self.key(a), self.key(b))
 
     def _size(self, job: Job) -> float:
-        """Return the dominant fraction of a node that a job needs to start, by its pods or else its `minResources`."""
+        """Return the size of a job's minimum in nodes, such as 0.25, in the resource where that is largest.
+
+        The job is measured against the largest node. Its pending pods count, or its `minResources` if it lacks pods.
+        """
         amounts = job.min_resources or {}
         if len(job.pending) >= job.min_available or not amounts:
             tasks = islice(job.pending.values(), job.min_available)

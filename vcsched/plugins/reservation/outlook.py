@@ -1,4 +1,4 @@
-"""When the pods of each node are expected to end, and what the pods that never end hold."""
+"""Caches when each node's pods are expected to end, which reservations need to predict when a node will be free."""
 
 from collections.abc import Callable
 from math import inf
@@ -22,10 +22,11 @@ EndsOf = Callable[[list[Task]], list[float]]
 
 
 class Ends(NamedTuple):
-    """The expected ends of a node's pods.
+    """The expected end times of a node's pods.
 
-    `in_order` has the pods that will end, with their times, earliest first. `requests` has each pod's request from
-    before any trial, because a trial may move shared charges between pods.
+    - `in_order`: (unix time, pod) for the pods that will end, earliest first.
+    - `requests`: each pod's request as it was before any dry run. Removing a pod in a dry run can raise the request of
+      another pod that shares a claim with it.
     """
 
     in_order: list[tuple[float, Task]]
@@ -33,10 +34,10 @@ class Ends(NamedTuple):
 
 
 class Outlook:
-    """Cache of when the pods of each node will end, shared by the plans of one session.
+    """Cache of when the pods of each node will end, shared by the reservation plans of one session.
 
-    Key: a node's row. Value: its `Ends`, and the requests of its pods that never end. An entry in `room_log`
-    invalidates a row. All rows are invalidated when a namespace's run-time estimates gain or lose trust.
+    Key: a node's row. Value: its `Ends`, and the requests of its pods that never end. A row is invalidated when the
+    node's pods change. All rows are invalidated when a namespace's run-time estimates gain or lose trust.
     """
 
     def __init__(self, ssn: Session, ends_of: EndsOf) -> None:

@@ -1,11 +1,11 @@
-"""Whether the pods of a gang would still pass all filters on a reserved node after another pod has started there.
+"""Checks whether a gang's pods would still pass all filters on a reserved node if another pod started there.
 
-Sums of resources decide for most pods. They do not know which port or device a pod takes, or whom its anti-affinity
-excludes. So where a pod and a reserved gang could conflict in such a way, a dry run decides: it places the pod, removes
-the pods that end before the gang starts, and places the gang's pods.
+For most pods, it is enough to compare resource amounts. But amounts do not show which port or device a pod takes, or
+which pods its anti-affinity excludes. Where a pod and a reserved gang could conflict in such a way, a dry run decides.
+It places the pod, removes the pods that end before the gang starts, and places the gang's pods.
 
-A filter must not change the cluster state, so the dry runs are made before the search for a node. The filter refuses
-the nodes that no dry run has cleared.
+A filter must not change the cluster state, so the dry runs are made before the search for a node. The filter then
+refuses each such node, unless a dry run has shown that the gang still fits.
 """
 
 from contextlib import closing
@@ -29,7 +29,11 @@ ANY_POD: Final = "any pod"
 
 
 def conflict_kinds(task: Task) -> frozenset[str]:
-    """Return the kinds of held resources through which a pod can conflict with another, and perhaps `ANY_POD`."""
+    """Return the ways in which a pod can conflict with another pod even though their resource amounts fit.
+
+    The set has the names of held resources, such as host ports. It also has `ANY_POD` if the pod has anti-affinity or
+    spread constraints.
+    """
     spec = task.form.spec
     kinds = [kind.name for kind in task.held if kind.is_selective(task)]
     if spec.topology_spread_constraints or (spec.affinity is not None and spec.affinity.pod_anti_affinity is not None):
@@ -38,7 +42,7 @@ def conflict_kinds(task: Task) -> frozenset[str]:
 
 
 def may_conflict(one: frozenset[str], other: frozenset[str]) -> bool:
-    """Return whether pods with these `conflict_kinds` may not fit one node although their amounts do."""
+    """Return whether two pods might exclude each other, given the result of `conflict_kinds` for each of them."""
     return ANY_POD in one or ANY_POD in other or not one.isdisjoint(other)
 
 
@@ -56,16 +60,18 @@ class PlacementChecks:
         self.version = 0
 
     def is_cleared(self, shape: Shape, kept: ActiveReservation, node: Node) -> bool | None:
-        """Return whether the gang still fits a reserved node beside a pod of this shape, or None if that is not
-        known.
+        """Return whether a dry run has shown that the gang of `kept` still fits `node` beside a pod of this shape.
+
+        Return None if no dry run was made since the node's pods or its reservation last changed.
         """
         known = self._results.get((shape, node.row))
         return known[2] if known is not None and known[0] is kept and known[1] == node.tasks.keys() else None
 
     def examine(self, task: Task, reserved: Iterable[tuple[ActiveReservation, Node]]) -> None:
-        """Make the dry runs for a pending task on each reserved node that has the resources for it.
+        """Find out by dry runs whether `task` would keep a reserved gang from fitting, and cache the answers.
 
-        Call it inside `Planner.planning`, so that reservations do not apply.
+        `reserved` has the nodes to check, each with its reservation. A node that lacks the resources for the task is
+        skipped. Call this inside `Planner.planning`, so that the reservations do not filter the dry runs.
         """
         ssn = self._ssn
         for kept, node in reserved:
@@ -79,7 +85,10 @@ class PlacementChecks:
                 self.version += 1
 
     def _gang_fits(self, kept: ActiveReservation, node: Node, newcomer: Task | None) -> bool | None:
-        """Return whether the gang's pods fit a node beside `newcomer`, or None if the newcomer itself does not fit."""
+        """Return whether the reserved gang's pods would fit `node` if the pod `newcomer` started there first.
+
+        Return None if `newcomer` itself does not fit. Pass None as `newcomer` to check the gang alone.
+        """
         leaving = kept.leaving_from(node, self._ssn.now)
         with closing(Trial(self._ssn)) as trial:
             if newcomer is not None and not trial.start(newcomer, node):

@@ -4,12 +4,12 @@ Each node has a timeline: its idle resources, and what each of its pods releases
 *slot* is a node and a time at which a task would fit there. The gang's tasks take the earliest slots, the largest tasks
 first.
 
-Every slot is confirmed in a `Trial`. The trial removes the pods that have to end, and places the gang's earlier tasks.
-So host ports, affinity, spread and volumes all count.
+Every slot is confirmed in a dry run, which removes the pods that have to end and places the gang's earlier tasks. So
+host ports, affinity, spread and volumes all count.
 
 The choice is greedy: a task's node is not revised when a later task finds no node. But if pod affinity ties the gang to
-one topology domain, further domains are tried. If that fails too, the gang placer decides, on the drained candidate
-nodes.
+one topology domain, further domains are tried. If that fails too, the gang placer tries to place all tasks at once,
+with the candidate nodes drained.
 """
 
 import heapq
@@ -74,7 +74,10 @@ class NodePlan(NamedTuple):
 
 
 class Plan(NamedTuple):
-    """The unix time at which a gang is expected to start, and what is reserved for it, by node name."""
+    """A gang's reservation plan: the unix time `at` which the gang is expected to start, and on which nodes.
+
+    `parts` has what is reserved on each node, by node name.
+    """
 
     at: float
     parts: dict[str, NodePlan]
@@ -101,11 +104,11 @@ class Plan(NamedTuple):
 
 
 class _Timeline:
-    """The resources that become free on one node over time.
+    """The resources that become free on one node over time, as its pods end.
 
-    - `kept`: the amounts that the plan has reserved on the node so far, by column.
+    - `kept`: the amounts that the plan being built has reserved on the node so far, by column.
     - `until`: the time at which all of `kept` is free.
-    - `blockers`: the pods on other nodes that must end too.
+    - `blockers`: the pods on other nodes that must end too, for example because of anti-affinity.
     """
 
     def __init__(self, ssn: Session, node: Node, outlook: Outlook) -> None:
@@ -121,8 +124,10 @@ class _Timeline:
         self._tasks: list[Task] = []
 
     def ends(self) -> list[tuple[float, Task]]:
-        """Return the node's pods that will end, each with its expected time, earliest first. The list is computed on
-        the first call, which must come before a trial changes the node."""
+        """Return (expected end time, pod) for each of the node's pods that will end, earliest first.
+
+        The list is computed on the first call, which must come before a dry run changes the node.
+        """
         if self._ends is None:
             self._ends, self._requests = self._outlook.ends_on(self.node)
         return self._ends
@@ -132,7 +137,7 @@ class _Timeline:
         return len(self._ends or ())
 
     def when(self, request: Request, now: float) -> float:
-        """Return when the node will have the resources for this request on top of `kept`; infinity if never."""
+        """Return when the node will have enough free for `request`, on top of what is reserved; infinity if never."""
         short = {
             column: amount + self.kept.get(column, 0.0) - self._idle[column]
             for column, amount in request.items
@@ -151,15 +156,13 @@ class _Timeline:
         return math.inf
 
     def keep(self, task: Task, when: float) -> None:
-        """Reserve the node's resources for a task that the trial has placed on it, and that fits from the time
-        `when`.
-        """
+        """Reserve resources for a task that the dry run has placed on this node, and that fits from the time `when`."""
         self.until = max(self.until, when)
         self._tasks.append(task)
         self.kept = total_with_pods(self._tasks)  # pods that share a claim divide its charge again
 
     def part(self, at: float) -> NodePlan:
-        """Return this node's part of a plan whose gang starts at this time."""
+        """Return what the plan reserves and waits for on this node, if the gang starts at the unix time `at`."""
         leaving = frozenset([task.uid for end, task in self.ends() if end <= at])
         awaited = tuple([task for end, task in self.ends() if end <= self.until] + self.blockers)
         return NodePlan(tuple(self._tasks), self.kept, leaving, awaited)
@@ -173,9 +176,10 @@ def make_plan(
     among: list[int] | None,
     not_before: float,
 ) -> Plan | None:
-    """Return the earliest plan for these tasks, or None if the tasks would not start even on drained nodes.
+    """Return the reservation plan with the earliest start for `tasks`, or None if even drained nodes would not do.
 
     - `taken`: the names of nodes that must not be used.
+    - `outlook`: the expected end times of the running pods.
     - `among`: if given, the rows of the only nodes that may be used.
     - `not_before`: the gang cannot start before this time. Among the nodes that are free by then, the plan takes the
       nodes that become free last, because they idle least.
@@ -205,7 +209,10 @@ def make_plan(
 
 
 def earliest_start(ssn: Session, tasks: list[Task], rows: list[int], outlook: Outlook) -> float:
-    """Return a lower bound on the time of a plan on these nodes, from the amounts of the most frequent request."""
+    """Return a quick estimate of the earliest time at which `tasks` could start on the nodes in `rows`.
+
+    It is a lower bound. Filters are ignored, and only the tasks with the most common request are counted.
+    """
     request, count = Counter([task.request for task in tasks]).most_common(1)[0]
     outlook.refresh()
     timelines = [_Timeline(ssn, node, outlook) for row in rows if (node := ssn.cluster.node_at[row]) is not None]
@@ -218,7 +225,7 @@ def earliest_start(ssn: Session, tasks: list[Task], rows: list[int], outlook: Ou
 
 
 class _Planner:
-    """Builds one reservation plan inside a trial.
+    """Builds one reservation plan, by placing a gang's tasks in a dry run on the nodes that will be free soonest.
 
     `domain` has the topology labels of the first node that got a task with required pod affinity.
     """
@@ -249,7 +256,10 @@ class _Planner:
         return Plan(self._at, {timeline.node.name: timeline.part(self._at) for timeline in used})
 
     def place_all(self, tasks: list[Task]) -> bool:
-        """Give each of these tasks of one form the earliest slot. Returns False if one of them finds none."""
+        """Place each of `tasks`, which have one form, on the node that will fit it soonest.
+
+        Return False if a task finds no node.
+        """
         search = self._ssn.search
         slots: list[Slot] = []
         shape: object = None
@@ -278,8 +288,9 @@ class _Planner:
         return False
 
     def place_together(self, tasks: list[Task]) -> bool:
-        """Place all tasks at once with the gang placer, on the drained candidate nodes. Return whether all found a
-        slot.
+        """Place all tasks at once with the gang placer, assuming that the candidate nodes are drained.
+
+        This is the fallback if placing them one by one has failed. Return whether every task found a node.
         """
         ssn, trial, job = self._ssn, self._trial, tasks[0].job
         assert job is not None
@@ -300,11 +311,11 @@ class _Planner:
         )
 
     def _slots(self, rows: IntArray, request: Request, tasks: int, pods: float = math.inf) -> list[Slot]:
-        """Return a heap with the earliest slot of each candidate node among `rows`. `tasks` is the number of pods to
-        place.
+        """Return a heap with a `Slot` for each candidate node in `rows`: the earliest time that `request` fits there.
 
-        A slot is a time at which the request would fit the node. Nodes on which the request never fits are left out.
-        The search stops early once enough nodes are free, or once more than `pods` ending pods have been examined.
+        Nodes whose never-ending pods leave too little for the request are left out. `tasks` is the number of pods to
+        place. The search stops early once enough nodes are free, or once it has read the end times of more than `pods`
+        pods.
         """
         ssn, count = self._ssn, max(LOOKED_AT, 2 * tasks)
         if self._among is not None:
@@ -344,17 +355,18 @@ class _Planner:
         return self._timelines[node.row]
 
     def _end_of(self, task: Task) -> float:
-        """Return the expected end of a pod on any node, or infinity if it never ends or the trial has placed it."""
+        """Return a pod's expected end time; infinity if it never ends, or if this dry run has placed it."""
         assert task.node is not None
         return next((end for end, other in self._timeline_of(task.node).ends() if other is task), math.inf)
 
     def _place(self, task: Task, slots: list[Slot], refused: list[Slot], *, skips_refusing: bool) -> bool:
-        """Place a task in the earliest of the `slots` that the filters accept, and return whether there was such a
-        slot.
+        """Place a task on the node that will fit it soonest and that the filters accept. Return False if there is none.
 
-        Slots that the filters refuse are moved to `refused`. If a filter refuses a node because of other pods, the
-        trial normally removes pods from the node and tries again. With `skips_refusing`, such a node is refused at
-        once.
+        `slots` is a heap of the candidate nodes, by the time at which the task's amounts would fit. The entries that
+        the filters refuse are moved to `refused`.
+
+        If a filter refuses a node because of other pods, the dry run normally removes more pods from the node and tries
+        again. With `skips_refusing`, such a node is refused at once.
         """
         ssn, trial, request = self._ssn, self._trial, task.request
         while slots and slots[0][0] < math.inf:
@@ -382,10 +394,10 @@ class _Planner:
         return False
 
     def _drain(self, timeline: _Timeline, task: Task, when: float, blockers: list[Task]) -> float:
-        """Remove pods in the trial until the task fits the node. Return the time at which the task fits, or infinity.
+        """Remove pods in the dry run until the task fits the node. Return the time at which it fits, or infinity.
 
-        First the `blockers` are removed, and the pods that end by `when`. Further pods follow in the order of their end
-        times.
+        First the `blockers` are removed, and the node's pods that end by `when`. Further pods follow in the order of
+        their end times.
         """
         trial, ends = self._trial, timeline.ends()
         for other in blockers:

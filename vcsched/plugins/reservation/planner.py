@@ -37,7 +37,8 @@ if TYPE_CHECKING:
 class Planner:
     """Finds the nodes to reserve for a job, and the time at which the job can start on them.
 
-    `is_planning` is True during a trial, in which reservations do not apply.
+    `is_planning` is True during the dry runs for this. The filter and queue limit that enforce reservations are then
+    off.
     """
 
     _ssn: Session
@@ -66,7 +67,7 @@ class Planner:
 
     @contextmanager
     def planning(self) -> Iterator[None]:
-        """Return a context in which reservations do not apply."""
+        """Return a context manager that turns off the filter and the queue limit which enforce reservations."""
         before, self.is_planning = self.is_planning, True
         try:
             yield
@@ -86,11 +87,11 @@ class Planner:
         )
 
     def plan(self, job: Job, among: list[int] | None = None, *, is_timed: bool = True) -> Plan | None:
-        """Return a job's reservation plan, or None if the job may not be placed or its queue's limits rule it out.
+        """Return a job's reservation plan, or None if the job could not start even after running pods have ended.
 
-        The plan uses the node rows in `among` or, if that is None, all nodes that are open to the job. Unless
-        `is_timed` is set, the plan's time ignores the queue's limits. A plugin's error counts as a failed plan of this
-        job only.
+        The plan uses the node rows in `among` or, if that is None, all nodes that the job may reserve. With `is_timed`,
+        the start is delayed until the queue's limits allow it too. An exception in a plugin gives None for this job,
+        and does not affect other jobs.
         """
         ssn, queue, tasks = self._ssn, job.queue, tasks_to_start(job)
         if not tasks or queue is None or readiness.counted(job.counts) + len(tasks) < job.min_available:
@@ -116,9 +117,10 @@ class Planner:
         return None
 
     def _will_buy_nodes(self, job: Job) -> bool:
-        """Return whether a job expects nodes from an autoscaler, and so reserves only its queue's capability.
+        """Return whether a job will get its nodes from an autoscaler, but must first wait for a limit to allow them.
 
-        Its nodes may not exist yet, and an autoscaler would count reserved nodes as free for other jobs.
+        Such a job reserves only its queue's capability, and no nodes. Its nodes may not exist yet, and an autoscaler
+        would count reserved nodes as free for other jobs.
         """
         ssn, own = self._ssn, self._table.all.get(job.key)
         if job.partially_bound or not ssn.scale_ups.could_grow_for(job):
@@ -129,12 +131,13 @@ class Planner:
         return bool(ssn.diagnoser.over_capabilities(job))
 
     def _without_nodes(self, job: Job, tasks: list[Task]) -> Plan | None:
-        """Return a plan that reserves no nodes, or None if there is no such plan.
+        """Return a plan that reserves only queue capability and no nodes, for a job that an autoscaler will serve.
 
-        The plan only waits until the job fits the capabilities that apply to the job.
+        The plan starts when enough pods have ended for the job to fit its capabilities and the limits of the NodePools.
+        Return None if that will never be so, or if the job has no need to wait.
 
         If no existing node suits the job, a suitable node may never come. Such a job gets a plan only if the wait is at
-        most `HORIZON_S`, or if the job is starving.
+        most `HORIZON_S`, or if the job has waited for `starving-after`.
         """
         ssn = self._ssn
         ends = capability_ends(ssn, job, self._with_those_ahead(job, total_with_pods(tasks)), self._outlook(job))
@@ -152,8 +155,9 @@ class Planner:
     def _ends_in_pools(self, job: Job) -> dict[Task, float] | None:
         """Return the pods that must end before the limits of the NodePools allow a job, each with its end time.
 
-        Return None if the limits never allow the job. A starving job gets None only if the obstacle is certain. The
-        result is empty for a starving job and for a job that may reclaim, because these jobs wait for no pod.
+        Return None if the limits never allow the job. A job that has waited for `starving-after` gets None only if that
+        is certain. Otherwise such a job waits for no pod, and the result is empty. It is also empty for a job that may
+        reclaim.
         """
         ssn = self._ssn
         ceilings = session_ceilings(ssn, job)
@@ -164,8 +168,10 @@ class Planner:
         return ceiling_ends(ssn, ceilings, self._outlook(job))
 
     def _timed(self, job: Job, tasks: list[Task], plan: Plan, taken: set[str], among: list[int] | None) -> Plan | None:
-        """Return `plan` delayed until the queue's limits allow it too, or an earlier plan on other GPU types, or
-        None.
+        """Return `plan` with its start delayed until the queue's limits allow the job, or None if they never will.
+
+        The delay may come from a limit on one GPU type. So nodes with other GPU types are tried too, and the plan with
+        the earliest start is returned.
         """
         ssn, wanted = self._ssn, self._with_those_ahead(job, plan.total())
         assert job.queue is not None
@@ -184,10 +190,11 @@ class Planner:
         return min(found, key=attrgetter("at")) if found else None
 
     def _with_joint_guess(self, job: Job, plan: Plan) -> Plan:
-        """Return `plan`, with a later start time if it is a large plan of a borrowing gang.
+        """Return `plan`, with a more cautious start time if it is a large plan of a gang that borrows.
 
-        The new time is when all the plan's nodes will probably be free. That is later than the guess for any single
-        node. A smaller gang needs no such delay, because it can replace its slowest nodes.
+        Normally the start is the latest of the guessed end times of the single nodes. But the more nodes a gang waits
+        for, the likelier it is that one of them is late. So here the start is when all nodes together will probably be
+        free. A smaller gang does not need this, because it can move from its slowest nodes to others.
         """
         is_borrowing_gang = len(plan.parts) > 1 and self._ranking.borrows(job, self.rank_of(job))
         if not (is_borrowing_gang and len(plan.parts) >= budget.many_nodes(self._ssn, job)):
@@ -197,7 +204,10 @@ class Planner:
         return plan._replace(at=max(plan.at, at))
 
     def _freed_for_others(self, job: Job) -> set[str]:
-        """Return the names of the nodes to which other jobs are nominated, except those that this job has reserved."""
+        """Return the names of the nodes to which other jobs are nominated, and which `job` therefore must not reserve.
+
+        Nodes that `job` has reserved already are left out.
+        """
         if self._nominated is None:
             self._nominated = {
                 node.name: other
@@ -209,9 +219,9 @@ class Planner:
         return {name for name, other in self._nominated.items() if other is not job and name not in own}
 
     def _with_those_ahead(self, job: Job, total: dict[int, float]) -> dict[int, float]:
-        """Return a gang's amounts, `total`, plus the amounts of the earlier reservations in the gang's queue.
+        """Return `total`, a gang's needs, after adding the reservations that go before the gang in its queue.
 
-        If no capability applies to the queue, return `total` unchanged.
+        The queue's capability must cover all of these together. If no capability applies, `total` stays unchanged.
         """
         if not self._ssn.limits.over(job.queue_name):
             return total
@@ -226,7 +236,11 @@ class Planner:
     def _plan_nodes(
         self, job: Job, tasks: list[Task], taken: Collection[str], among: list[int] | None, not_before: float
     ) -> Plan | None:
-        """Return a plan as `make_plan` does, within the job's topology and clear of maintenance."""
+        """Return a job's reservation plan without regard to queue limits, or None.
+
+        The plan keeps to the job's topology constraints, and avoids the nodes whose maintenance would interrupt the
+        job. The arguments are those of `make_plan`.
+        """
         ssn, layout = self._ssn, self._ssn.topology.layout(job)
         while True:
             if layout is not None and not layout.is_implied:
@@ -240,12 +254,11 @@ class Planner:
             taken = {*taken, *late}
 
     def _plan_anywhere(self, job: Job, tasks: list[Task], taken: Collection[str]) -> Plan | None:
-        """Return a plan on any nodes except the `taken` ones.
+        """Return a job's reservation plan on any nodes except the `taken` ones, or None.
 
         Finding that no plan exists can take a pass over all pods, and a backlog has many equal gangs. So a failure is
         cached until the cluster changes or the session ends. The key has the job's priority, its pod shapes and
-        `taken`. The key also has the queue and its narrow limits, such as users' caps, because filters may depend on
-        them.
+        `taken`. The key also has the queue and limits such as the user's cap, because filters may depend on them.
         """
         ssn = self._ssn
         if self._no_nodes_at != ssn.cluster.changes:
@@ -263,18 +276,18 @@ class Planner:
     def _outlook(self, job: Job) -> Outlook:
         """Return the `Outlook`, the expected end times of pods, to use for planning this job.
 
-        Most jobs share one `Outlook`. A job gets a separate one in these cases:
+        Most jobs share one `Outlook`. A job gets a separate one if some pods end at other times for this job:
 
-        - Some pods of the job are placed.
-        - Evictable pods (guests) run on the job's reserved nodes.
-        - A reservation has recently stalled, and the pause after that is in effect.
+        - Some pods of the job are placed. They do not end before the gang is complete.
+        - The job has guests on its reserved nodes. It can evict them at once.
+        - A reservation has recently stalled. The pods that outlasted it count as never ending (see `stalls`).
         """
         if job.is_all_pending() and not self._guests.has_any(job) and not self._stalls.is_paused(self._ssn.steady):
             return self._shared_outlook
         return Outlook(self._ssn, partial(self._expected_ends, job))
 
     def known_ends(self, job: Job, tasks: list[Task], now: float) -> dict[Task, float]:
-        """Return the end of each of these pods that has a known one. The job's guests count as ending now."""
+        """Return the end time of each of `tasks` whose end is known rather than guessed. The job's guests end `now`."""
         ends = self._ssn.cluster.lengths.known_ends(tasks, now, learned=self._learns)
         if self._guests.has_any(job):
             ends.update({task: now for task in tasks if self._guests.is_guest_of(job, task)})
@@ -306,9 +319,9 @@ def _nodes_with(ssn: Session, columns: set[int]) -> set[str]:
 
 
 def _too_late(ssn: Session, plan: Plan) -> list[str]:
-    """Return the nodes to avoid if a plan's pods would run into a node maintenance, or else [].
+    """Return the names of the nodes to avoid if a maintenance would interrupt a plan's pods, or else [].
 
-    Those are all nodes that go down before the pods would end.
+    These are all nodes of the cluster whose maintenance starts before the pods would end.
     """
     health = ssn.cluster.health
     for name, part in plan.parts.items() if health.starts else ():
@@ -319,7 +332,10 @@ def _too_late(ssn: Session, plan: Plan) -> list[str]:
 
 
 def lacking(ssn: Session, plan: Plan) -> float:
-    """Return how much of a plan's amounts is not free yet, as the sum of the missing fractions of all resources."""
+    """Return a measure of how much of a plan's reserved resources is not free yet; 0 if all are free.
+
+    It is the sum, over all resources, of the fraction that is still in use.
+    """
     future = ssn.node_table.cells.future
     wanted: Counter[int] = Counter()
     missing: Counter[int] = Counter()

@@ -1,12 +1,12 @@
 """reservation: reserves nodes and queue share for gangs that have waited too long, and tries small jobs first.
 
 Where small jobs take every gap, a large gang never finds its nodes free at the same time. So a gang of several nodes
-that has waited longer than `after` reserves the nodes that will be free soonest, and moves on to better ones as they
-appear. Other pods may still use these nodes if they are known to end in time, fit beside the gang, have a higher
+that has waited longer than `after` reserves the nodes that will be free soonest. It moves on to better nodes as they
+appear. Other pods may still use the reserved nodes if they are known to end in time, fit beside the gang, have a higher
 priority, or are evictable guests. Reservations are not stored: after a restart or reload they are planned before the
 first action runs.
 
-This module connects the parts to the session:
+This module connects the other modules to the session:
 
     order      small jobs first, with ageing
     selection  which jobs get a reservation, and when
@@ -48,8 +48,12 @@ _CENTURY_S = 100 * 365 * 86400.0  # bounds that default, since no duration excee
 class Reservation(Plugin):
     """Reserves nodes for gangs that have waited too long.
 
-    `after` is how long a gang of several nodes waits for a reservation, and `starving-after` how long any job does.
-    With `learn`, the run times of similar pods count as known. With `lend`, reserved nodes take evictable guests.
+    Its main arguments are:
+
+    - `after`: how long a gang of several nodes waits before it gets a reservation.
+    - `starving-after`: how long any other job waits before it gets one.
+    - `learn`: treat the run times of similar pods that have ended as known run times.
+    - `lend`: let evictable guests run on reserved nodes.
     """
 
     name = "reservation"
@@ -124,10 +128,9 @@ class Reservation(Plugin):
             ssn.wake_at(regained)
 
     def _annotations(self, task: Task) -> dict[str, str] | None:
-        """Return the annotations for a pod's bind.
+        """Return the annotations to add when a pod is bound, or None.
 
-        Two kinds of pod get annotations: a guest on a reserved node (see `lending`), and a pod whose job has a
-        protected time window now (see `borrower_windows`).
+        A guest on a reserved node is marked as such. A pod whose job has a turn gets a minimum run time.
         """
         as_guest = self._rules.mark_guest(task) if self._guests.are_allowed else None
         return as_guest or self._ranking.turns.annotations(task)

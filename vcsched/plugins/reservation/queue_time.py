@@ -1,4 +1,4 @@
-"""Whether and when a queue's limits accept a gang as running pods end, found by trials."""
+"""Finds out by dry runs whether, and when, a queue's limits will allow a gang as running pods end."""
 
 from contextlib import closing
 from operator import itemgetter
@@ -26,8 +26,10 @@ _CHARGED = frozenset({ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING})  # also wh
 
 
 def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool:
-    """Return whether the queue's limits would allow these pending tasks of one gang after the pods of other jobs have
-    ended. Pods that never end stay charged."""
+    """Return whether the queue's limits would allow a gang's pending `tasks` once the pods of other jobs have ended.
+
+    Pods that never end, such as those of services, still count against the limits.
+    """
     total = total_with_pods(tasks)
     probe, request = tasks[0], request_of(total)
     if not ssn.limits.could_ever_hold(probe.job or queue.name, total):
@@ -53,10 +55,10 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
 def with_queue_time(
     ssn: Session, queue: Queue, probe: Task, wanted: dict[int, float], plan: Plan, outlook: Outlook
 ) -> Plan | None:
-    """Return `plan`, with its start delayed until the queue's limits allow `wanted` too.
+    """Return `plan`, with its start delayed until enough pods have ended for the queue's limits to allow `wanted`.
 
     Return None if the limits never allow `wanted`. The returned plan also lists the pods that count against these
-    limits and end before the start. `probe` is one of the gang's pending tasks.
+    limits and end before the start. `probe` is any pending task of the gang, with which the plugins are asked.
     """
     request = request_of(wanted)
     # Once as much again is left for other jobs, the reservation hardly limits them, and no further pod is read.
@@ -94,8 +96,8 @@ def with_queue_time(
 def capability_ends(ssn: Session, job: Job, wanted: dict[int, float], outlook: Outlook) -> dict[Task, float] | None:
     """Return the pods that must end before a job's queue capabilities allow `wanted`, each with its end time.
 
-    Return None if the capabilities never allow `wanted`. Shares do not count, because shares grow with the nodes that
-    the job will get.
+    Return None if the capabilities never allow `wanted`. This is for a job that an autoscaler will serve. So the
+    queue's share is ignored, because the share will grow when the new nodes arrive.
     """
     awaited: dict[Task, float] = {}
     for capability in [each for each in ssn.limits.over(job) if not each.is_narrow]:  # no plan waits for those
@@ -111,9 +113,10 @@ def capability_ends(ssn: Session, job: Job, wanted: dict[int, float], outlook: O
 
 
 def ceiling_ends(ssn: Session, ceilings: list[Ceiling], outlook: Outlook) -> dict[Task, float] | None:
-    """Return the pods that must end for the limits of node pools to allow a job, with their times.
+    """Return the pods that must end before a job fits within the limits of an autoscaler's node pools, with end times.
 
-    Return None if the limits never allow it. Pods are counted by their main resource.
+    `ceilings` describes these limits. Return None if they never allow the job. Only the resource that each `Ceiling`
+    names is counted.
     """
     awaited: dict[Task, float] = {}
     outlook.refresh()
@@ -150,7 +153,10 @@ def _ends_in(ssn: Session, queues: list[Queue], outlook: Outlook) -> list[tuple[
 
 
 def _counts_against(ssn: Session, queue: Queue, probe: Task, request: Request, task: Task) -> bool:
-    """Return whether the end of a pod may relieve a limit that refuses this request."""
+    """Return whether the running pod `task` counts against a queue limit that refuses `request`.
+
+    If so, its end helps the gang of `probe`. The result is also True if no plugin names the refusing limit.
+    """
     limits, home = _limits(ssn, queue, probe, request), None if task.job is None else task.job.queue
     return not limits or any(home in limit.queues and limit.counts(task.request) for limit in limits)
 
@@ -161,7 +167,10 @@ def _allows(ssn: Session, queue: Queue, probe: Task, request: Request) -> bool:
 
 
 def _limiting_queues(ssn: Session, queue: Queue, probe: Task, request: Request) -> list[Queue]:
-    """Return the queues whose pods count against a limit that refuses this request, such as that of a parent queue."""
+    """Return the queues whose pods count against a limit that refuses `request` in `queue`.
+
+    For the limit of a parent queue, for example, these are all queues below that parent.
+    """
     return list({other: None for limit in _limits(ssn, queue, probe, request) for other in limit.queues})
 
 

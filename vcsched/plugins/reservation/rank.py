@@ -1,10 +1,12 @@
 """Decides which of two jobs has precedence for a reservation.
 
-Between queues, the job that is further within its queue's share comes first. Otherwise the job order decides. But a
-high priority does not let a job take what another queue has reserved within its own share.
+Between queues, the job with the higher *entitlement* comes first. From the highest down, a job is within its queue's
+own share, within its queue's current share, or borrowing. Otherwise the job order decides. But a high priority does not
+let a job take what another queue has reserved within its own share.
 
-Pods, plans and the budget all follow this order. The order agrees with reclaim: no nodes are drained for a gang that a
-waiting job would evict right after the gang's start.
+The same precedence decides which pods must respect a reservation, which nodes a job may reserve, and how many. It
+agrees with reclaim, so that no nodes are drained for a gang that a waiting job would evict right after the gang's
+start.
 """
 
 from math import inf, pow
@@ -34,7 +36,7 @@ DESERVED: Final = 1
 OWNED: Final = 2
 """The entitlement of a job within its queue's own share, and of every job if queues do not borrow."""
 FIRM: Final = 3
-"""The entitlement of a firm reservation against other pods, and of the pods that complete a partially bound gang."""
+"""The highest entitlement. A reservation with `Rank.is_firm` has it, as do the pods of a partially bound gang."""
 
 HORIZON_S: Final = 7200.0
 """The seconds within which a borrowing job must be expected to start to get a reservation.
@@ -47,7 +49,11 @@ _BY_PRIORITY: Final = frozenset({"priority", "gang", "drf", "reservation"})
 
 
 class Rank(NamedTuple):
-    """The properties of a job that decide its precedence over other jobs for reservations."""
+    """The properties of a job that decide its precedence over other jobs for reservations (see `outranks`).
+
+    The main ones are `priority`, the creation time, and `entitlement`, which says how far the job is within its queue's
+    share: `OWNED`, `DESERVED` or `BORROWED`.
+    """
 
     queue: str
     entitlement: int
@@ -65,25 +71,33 @@ class Rank(NamedTuple):
 
 
 def against_pods(rank: Rank) -> int:
-    """Return the entitlement with which a reservation holds against the pods of other queues."""
+    """Return the entitlement below which a pod of another queue must respect a reservation of this rank.
+
+    Entitlements are the levels `BORROWED`, `DESERVED`, `OWNED` and `FIRM`. They say how far a job is within its queue's
+    share.
+    """
     return FIRM if rank.is_firm else rank.entitlement
 
 
 def weighs_entitlements(rank: Rank) -> bool:
-    """Return whether a pod's entitlement to its queue's share decides if it must respect this reservation."""
+    """Return whether a reservation of this rank treats pods differently if they are within their queue's share."""
     return not rank.is_firm and (rank.entitlement > BORROWED or rank.is_reclaimable)
 
 
 def must_be_displaced(rank: Rank) -> bool:
-    """Return whether a reservation is for a job that borrows, but that reclaim cannot evict.
+    """Return whether a reservation is for a job beyond its queue's own share, which reclaim could not evict.
 
-    A job within its queue's own share can get such nodes only by reserving them itself.
+    The pods of a job within its own share may not simply start on such nodes. That job must displace the reservation
+    with one of its own.
     """
     return rank.entitlement < OWNED and not rank.is_reclaimable
 
 
 def outranks(one: Rank, kept: ActiveReservation) -> bool:
-    """Return whether a job may take the nodes of a reservation. If neither may, the earlier reservation stands."""
+    """Return whether a job with the rank `one` may take over the nodes of the reservation `kept`.
+
+    If neither of two jobs outranks the other, the job that reserved first keeps the nodes.
+    """
     other = kept.rank
     may_displace = one.is_urgent if one.is_gang == other.is_gang else one.is_gang
     if one.queue != other.queue:
@@ -106,9 +120,10 @@ def is_gang(job: Job) -> bool:
 
 
 class Ranking:
-    """Computes each job's `Rank` for reservations from the shares of the current session.
+    """Computes each job's `Rank`, its precedence for reservations, from the shares of the current session.
 
-    `passed` has, by job key, the later creation time that `note_passed` has given a job.
+    `passed` has the keys of the jobs that lost reserved nodes to a job of their own queue. Each maps to the later
+    creation time that the job now has against other queues (see `note_passed`).
     """
 
     _ssn: Session
@@ -133,12 +148,15 @@ class Ranking:
     def borrows(self, job: Job, rank: Rank) -> bool:
         """Return whether a job's reservation would keep resources idle that belong to the shares of other queues.
 
-        The answer is False for a job that has run before.
+        The answer is False for a gang that is partially bound, or that was released as a broken gang.
         """
         return not (rank.is_owed or _has_run(job)) and self.is_shared() and self._has_owners()
 
     def horizon_s(self, job: Job, rank: Rank) -> float:
-        """Return how many seconds ahead a large reservation of this job may start; infinity if there is no limit."""
+        """Return the seconds within which a borrowing job must be expected to start, if it is to reserve many nodes.
+
+        The time grows as the job waits. It is infinity for a job that does not borrow, or that has a turn.
+        """
         waited_s = self._ssn.now - job.created
         if not self.borrows(job, rank) or rank.has_turn or waited_s >= _DOUBLINGS * self._starving_s:
             return inf
@@ -158,21 +176,24 @@ class Ranking:
     def note_passed(self, job: Job, by: Job) -> None:
         """Record that `job` lost its reserved nodes to `by`, a job of the same queue.
 
-        From now on, `job` counts as no older than `by`. Otherwise `job` would keep nodes from other queues for ever,
-        while the jobs of its own queue kept using these nodes.
+        Against other queues, `job` now counts as no older than `by`. Otherwise an old job could keep other queues off
+        its nodes for ever, while more urgent jobs of its own queue took these nodes again and again.
         """
         self.passed[job.key] = max(by.created, self.passed.get(job.key, -inf))
 
     def note_served(self, job: Job) -> None:
-        """Record that a job with a reservation has started.
+        """Record that a job with a reservation has started, which restores some age to the jobs in `passed`.
 
-        From now on, each job in `passed` counts as at least as old as the started job. So the jobs in `passed` give way
-        only to older jobs, and not to a whole backlog.
+        These jobs lost their age when their own queue took their nodes (see `note_passed`). Each now counts as at least
+        as old as the started job. So they wait only for the jobs that are older than that, and not for a whole backlog.
         """
         self.passed = {key: min(since, job.created) for key, since in self.passed.items()}
 
     def entitlement(self, queue: Queue, wanted: dict[int, float]) -> int:
-        """Return OWNED, DESERVED or BORROWED: how far a queue is entitled to these amounts on top of what it holds."""
+        """Return how far a queue would be within its share if it also held `wanted`.
+
+        The result is OWNED within its own share, DESERVED within only its current share, and otherwise BORROWED.
+        """
         ssn = self._ssn
         if not ssn.queue_shares.allow_borrowing or not wanted or is_own(ssn, queue, wanted):
             return OWNED
@@ -197,12 +218,13 @@ class Ranking:
         return {other: answer for other in others if (answer := order.compare(job, other, _among=self._orders))}
 
     def rank(self, job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> Rank:
-        """Return the `Rank` of a job that needs the `wanted` amounts. `in_queue` has the reservations of the job's
-        queue.
+        """Return a job's precedence for reservations.
 
-        A starving job ranks as if it were within its queue's own share. Otherwise a job that can only ever borrow would
-        never start. If other queues could reclaim the job, the job ranks that high only during its protected time
-        window (see `borrower_windows`).
+        `wanted` is what the job needs to start, and `in_queue` has the reservations of the job's queue.
+
+        A job that has waited for `starving-after` ranks as if it were within its queue's own share. Otherwise a job
+        that is larger than that share would never start. If other queues could reclaim from the job, it ranks that high
+        only during its turn.
         """
         entitlement, is_owed, is_reclaimable = OWNED, False, False
         if self.is_shared() and job.queue is not None:
@@ -228,10 +250,7 @@ class Ranking:
         )
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:
-        """Return whether queues within their own share could evict this borrowing job.
-
-        The answer is False during the job's protected time window (see `borrower_windows`).
-        """
+        """Return whether queues within their own share could evict this borrowing job. They cannot during its turn."""
         is_exposed = self._ssn.configuration.reclaims and self._ssn.queue_shares.exist and queue.reclaimable
         return is_exposed and not self.turns.is_of(job) and all(task.preemptable for task in tasks_to_start(job))
 
@@ -241,9 +260,9 @@ def _has_run(job: Job) -> bool:
 
 
 def _with_earlier(job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> dict[int, float]:
-    """Return a job's amounts plus the amounts of the earlier reservations in the job's queue.
+    """Return `wanted`, a job's needs, plus the needs of the reservations that go before the job in its queue.
 
-    Only reservations within the queue's own share are added.
+    The queue's own share must cover them all. Only reservations that are within the own share are added.
     """
     number = next((kept.number for kept in in_queue if kept.job is job), inf)
     total = dict(wanted)

@@ -53,7 +53,10 @@ LAST_RESORT: Final = -1e9
 
 
 class Demand(NamedTuple):
-    """The pods that a job needs to start, counted as if they were equal."""
+    """What a job needs of its queue's share in order to start: `pods` pods, each assumed to have this `request`.
+
+    `reclaims` says whether these pods may evict others.
+    """
 
     queue: Queue
     request: Request
@@ -67,9 +70,9 @@ class Standing(NamedTuple):
     - `priority`: the pod must respect reservations of at least this priority.
     - `length_s`: the pod's declared run time.
     - `key`: the key of the pod's job, if that job has a reservation.
-    - `demand`: what the pod needs of its queue's share.
-    - `nominated`: the row of the pod's nominated node.
-    - `has_order`: whether new nodes are ordered for the pod.
+    - `demand`: what the pod's job needs of its queue's share.
+    - `nominated`: the row of the pod's nominated node, or -1.
+    - `has_order`: whether an autoscaler is adding nodes for the pod's job, or is likely to.
     """
 
     priority: float
@@ -127,7 +130,10 @@ class Rules:
         return Standing(priority, length_s, key, may_be_guest, demand, -1 if node is None else node.row, has_order)
 
     def asker(self, standing: Standing, form: Form) -> ReservationQuery:
-        """Return the `ReservationQuery` for a pod of this standing and form that starts now."""
+        """Return the `ReservationQuery` that finds the reservations which a pod must respect if it starts now.
+
+        `standing` is the result of `Rules.standing` for the pod.
+        """
         priority, length_s, key, may_be_guest, demand, nominated, _ = standing
         if length_s is None and self._learns:
             length_s = self._ssn.cluster.lengths.learned_s(form)
@@ -142,7 +148,11 @@ class Rules:
         )
 
     def _entitlement(self, demand: Demand, end: float) -> int:
-        """Return the entitlement of a job's pods. Shares are read only if some reservation depends on them."""
+        """Return how far a job's pods are within their queue's share, as a level from `BORROWED` to `FIRM`.
+
+        `end` is the pods' known end time. If the level can make no difference to any reservation, the result is
+        `OWNED`, without a look at the shares.
+        """
         if not demand.pods or demand.request.best_effort:
             return FIRM
         if end == inf and not self._table.weighs_entitlements():
@@ -158,15 +168,18 @@ class Rules:
     # ------------------------------------------------------------------ nodes
 
     def examine(self, task: Task) -> None:
-        """Before the search for a pod's node, make the dry runs that the filter needs."""
+        """Before a pod's node search, find out by dry runs on which reserved nodes it would conflict with the gang.
+
+        `filter` needs the answers, but may not make dry runs itself.
+        """
         if not self._planner.is_planning and task.status == PENDING and (contested := self._contested(task)):
             with self._planner.planning():
                 self._checks.examine(task, contested)
 
     def _contested(self, task: Task, only: int | None = None) -> list[tuple[ActiveReservation, Node]]:
-        """Return the reserved nodes on which a pod fits by amounts, but might conflict with the gang, as over a port.
+        """Return the reserved nodes where a pod fits by amounts, but might conflict with the gang, as over a port.
 
-        Each node comes with its reservation. `only` confines the answer to one row.
+        Each node comes with its reservation. If `only` is given, just the node in that row is checked.
         """
         ssn, table = self._ssn, self._table
         kinds = conflict_kinds(task)
@@ -183,9 +196,9 @@ class Rules:
         return [(kept, node) for kept, node in found if respects(asker, kept)]
 
     def _closed_domains(self, task: Task) -> frozenset[Domain]:
-        """Return the domains in which a pod would keep a reserved gang from starting.
+        """Return the topology domains in which a pod would block a reserved gang, as through anti-affinity.
 
-        This also applies to an evictable guest (see `lending`), because guests are evicted only from reserved nodes.
+        Guests are not exempt. Such a domain includes nodes that are not reserved, and no guest is evicted from those.
         """
         terms, rivals = wide_terms(self._ssn, task), rivals_of(task)
         if not (terms or rivals or self._table.has_sensitive()):
@@ -198,8 +211,9 @@ class Rules:
     def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Filter out the nodes on which the pod would take resources that are reserved for another gang.
 
-        A pod that needs a reserved part of its queue's share may run only as an evictable guest (see `lending`). No
-        other pod would give the share back in time.
+        A possible guest may also need a part of its queue's share that is reserved for a gang. It then passes only on
+        the nodes that a gang of its queue lends. Elsewhere it would not be evicted, and so would not return the share
+        in time.
         """
         if self._planner.is_planning:
             return
@@ -221,8 +235,9 @@ class Rules:
         return [node.row for kept, node in contested if not self._checks.is_cleared(ask.shape, kept, node)]
 
     def reserved_against(self, ask: Ask, rows: IntArray) -> BoolArray:
-        """Return a mask of the rows that reservations deny to the pod, whatever is evicted. These rows need
-        no dry run.
+        """Return a mask of the nodes in `rows` that reservations deny to the pod, whatever is evicted there.
+
+        The search for victims can skip these nodes.
         """
         if self._planner.is_planning or not any(entry.plugin == NAME for entry in self._ssn.predicate.filters):
             return np.zeros(len(rows), dtype=np.bool_)
@@ -243,7 +258,7 @@ class Rules:
         return of_pod, self._table.changes, self._ssn.cluster.room_log.position, self._checks.version
 
     def nodes_hint(self, ask: Ask, openings: Openings) -> RetryHint:
-        """Return a retry hint that counts the free slots that are not reserved.
+        """Return a retry hint for a pod that `filter` refused. It counts how many such pods fit beside reservations.
 
         The job's reason for waiting may name a reservation. So the hint is also met when such a reservation ends.
         """
@@ -280,7 +295,7 @@ class Rules:
         return self.asker(self.standing(ask.task), ask.form), self._table.changes
 
     def mark_guest(self, task: Task) -> dict[str, str] | None:
-        """Record whether a pod that is being bound is a guest, and return the annotation that says so."""
+        """Record whether a pod that is being bound is a guest. Return the annotation that marks a guest, or None."""
         asker = self.asker(self.standing(task), task.form)
         host = self._table.host_of(asker, task.node.row) if task.node is not None else None
         return self._guests.note_bind(task, None if host is None else host.job)
@@ -288,7 +303,7 @@ class Rules:
     # ------------------------------------------------------------------ queue share
 
     def leaves_share(self, queue: Queue, task: Task) -> bool:
-        """Return whether the queue's share covers the task in addition to the reservations that it must respect."""
+        """Return whether the task fits its queue's limits without taking what is reserved there for other gangs."""
         if self._planner.is_planning:
             return True
         self._upkeep.end_started()
@@ -298,10 +313,10 @@ class Rules:
         return standing.has_order or self._share_covers(queue, task, self.asker(standing, task.form))
 
     def reserved_in(self, queues: Container[str], task: Task) -> tuple[dict[int, float], str]:
-        """Return how much of the limit on `queues` a task must leave unused for jobs with reservations.
+        """Return how much of a queue limit a task must leave unused for jobs with reservations, and for which job.
 
-        Only jobs that request no new nodes count. The result is the amounts by resource column, and the key of the
-        first such job.
+        `queues` is the limit: a `Capability`, or the names of the queues that it covers. The result is the amounts by
+        resource column, and the key of the first such job. Jobs that are asking an autoscaler for nodes do not count.
         """
         if task.job is not None and task.job.scale_up is not None and task.job.scale_up.has_turn:
             return {}, ""  # it was allowed to ask beside the reservations of the time
@@ -316,7 +331,10 @@ class Rules:
         return [each for each in self._ssn.limits.over(task.job or queue.name) if id(each) not in in_share]
 
     def _share_covers(self, queue: Queue, task: Task, asker: ReservationQuery) -> bool:
-        """Return whether the queue and its parents could hold the task together with the reservations before it."""
+        """Return whether the task and the reservations that it must respect fit all limits of its queue together.
+
+        The gang whose reservation is in the way is recorded for `why_not`.
+        """
         for capability in self._capabilities_to_check(queue, task):
             if capability.is_narrow:
                 if (gang := self._displaced_under(capability, task, asker)) is None:
@@ -335,10 +353,10 @@ class Rules:
             return ask_with(beside.request, self._ssn.allocatable, queue, task)
 
     def _displaced_under(self, limit: Capability, task: Task, asker: ReservationQuery) -> Job | None:
-        """Return a reserved gang that would no longer fit `limit` if the task started, or None.
+        """Return a reserved gang that would no longer fit `limit`, such as a user's cap, if the task started; or None.
 
-        `limit` is, for example, a user's cap. The gang would lose its reservation, so even a task that ends soon must
-        wait.
+        A gang loses its reservation as soon as it does not fit such a limit. So even a task that would end before the
+        gang's start must wait.
         """
         before = self._table.before_in(asker._replace(end=inf, is_guest=False), limit)
         if not before or task.job is None:
@@ -350,13 +368,16 @@ class Rules:
         return None
 
     def under(self, queue: Queue, task: Task) -> list[Limit]:
-        """Return the queue limits that refuse the task when the reservations that it must respect are added."""
+        """Return the queue limits that the task exceeds together with the amounts that are reserved for other gangs."""
         beside = self._table.beside(self._ssn, self.asker(self.standing(task), task.form), queue, task.request)
         return [] if beside is None else ask_with(beside.request, self._ssn.reclaimable.limits, queue, task)
 
     def share_hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """Return a retry hint that is met when the queue's share covers the task and the reservations. Tasks with the
-        same queue, limits, standing and request share the hint, so it is evaluated once for all of them."""
+        """Return a retry hint for a task that `leaves_share` refused, or None to retry it after any change.
+
+        The hint is met when the queue's limits cover both the task and the reservations. Similar tasks of one queue
+        share a hint, so it is evaluated once for all of them.
+        """
         if task.job is None or task.job.partially_bound or not self._ssn.allocatable.all_give_hints:
             return None
         narrow = tuple(self._ssn.limits.narrow(task.job))
@@ -385,7 +406,10 @@ class Rules:
 
 
 def _exceeds(capability: Capability, increased: Request, own: Request) -> bool:
-    """Return whether a capability covers a pod's own request, but not the increased one."""
+    """Return whether a pod's `own` request fits a capability, but no longer fits with the reserved amounts added.
+
+    `increased` is the request plus these amounts.
+    """
     for (column, amount), (_, alone) in zip(increased.items, own.items, strict=True):
         if amount > alone and capability.most[column] < inf:
             left = capability.unused(column)

@@ -1,15 +1,15 @@
 """Decides which jobs get a reservation, and when.
 
-Reserved nodes idle, so a reservation has to be worth that cost. A job that has waited for `after` gets a reservation if
-one of these holds:
+Reserved nodes stand idle, so a reservation has to be worth that cost. A job that has waited for `after` gets a
+reservation if one of these holds:
 
 - The job is within its queue's own share.
 - The job spans several nodes.
 - The job waits only for pods with known end times.
 - The job has precedence over a job that has a reservation.
 
-After `starving-after`, any job gets a reservation. A borrowing job must also be expected to start soon. A partially
-bound gang does not wait at all, because the resources that it holds are wasted.
+After `starving-after`, any job gets a reservation. In both cases, a borrowing job must also be expected to start soon.
+A partially bound gang gets a reservation at once, because the resources that it holds are wasted until it is complete.
 """
 
 from bisect import bisect_right
@@ -49,8 +49,9 @@ TRIES: Final = 8
 
 
 class TooLarge(NamedTuple):
-    """The size of a plan that had more nodes than the budget allows, and the monotonic time until which it is
-    remembered.
+    """A record that a job's plan needed more `nodes` than the job may reserve.
+
+    The job is not planned again before the steady time `until`, unless it may reserve that many nodes by then.
     """
 
     nodes: int
@@ -58,16 +59,16 @@ class TooLarge(NamedTuple):
 
 
 class Prospect(NamedTuple):
-    """The rank that a group of similar jobs would have, and the most nodes that each of them may reserve."""
+    """The precedence (`rank`) that a job's reservation would have, and the most `nodes` that the job may reserve."""
 
     rank: Rank
     nodes: float
 
 
 class Selection:
-    """Finds the jobs that are due for a reservation, and reserves for them.
+    """Finds the jobs that have waited long enough for a reservation, and reserves for them.
 
-    `admits` has the keys of the jobs that must be admitted first.
+    Only an admitted job can reserve. `admits` has the keys of the jobs that are next, but must be admitted first.
     """
 
     _ssn: Session
@@ -97,16 +98,22 @@ class Selection:
         self._ssn = ssn
 
     def vote(self, job: Job) -> int:
-        """Permit the admission of a job that is next for a reservation, which a full cluster would never admit."""
+        """Vote to admit a job that is next for a reservation; otherwise abstain.
+
+        Only an admitted job can reserve, and a full cluster would otherwise never admit the job.
+        """
         return PERMIT if job.key in self.admits else ABSTAIN
 
     def suspend(self, jobs: list[Job]) -> None:
-        """Suspend planning for these jobs for `AGAIN_S` seconds."""
+        """Make no reservation for these jobs during the next `AGAIN_S` seconds."""
         for job in jobs:
             self._back_offs[job.uid] = Pause("its plan has failed", self._ssn.steady + AGAIN_S)
 
     def look(self) -> None:
-        """Every `LOOK_S`, reserve for the next overdue gang and the next overdue single pod of each queue."""
+        """Reserve for the next gang and the next single pod of each queue that have waited too long.
+
+        Do nothing if the last search was less than `LOOK_S` seconds ago.
+        """
         steady = self._ssn.steady
         if steady < self._look_at:
             return
@@ -121,11 +128,10 @@ class Selection:
         self._look_among(gangs=False)
 
     def _look_among(self, *, gangs: bool) -> None:
-        """Reserve for the next overdue job of each queue. Only gangs count if `gangs` is set, and otherwise only single
-        pods.
+        """Reserve for the next job of each queue that has waited too long.
 
-        A job that is not admitted yet is first marked for admission. If a job's plan fails, the queue's next job is
-        tried.
+        Only gangs count if `gangs` is set, and otherwise only single pods. A job that is not admitted yet is only
+        marked for admission. If no plan is found for a job, the queue's next job is tried.
         """
         ssn = self._ssn
         distant = Counter(self._distant.values())
@@ -161,8 +167,11 @@ class Selection:
                 break
 
     def find_unplanned(self) -> list[Job]:
-        """Return the jobs that may have had a reservation before the restart or reload: the admitted ones, and derived
-        gangs, whose admission is not stored."""
+        """Return the jobs that may have had a reservation before the restart or reload.
+
+        These are admitted jobs that have waited too long. Derived gangs count even if they are not admitted, because
+        their admission is lost in a restart.
+        """
         jobs = [job for job in self._ssn.cluster.placeable.values() if job.key not in self._table.all]
         self._back_offs, self._pauses = {}, {}
         for job in jobs:
@@ -172,7 +181,7 @@ class Selection:
         return self._ssn.cluster.object_faults.select(jobs, lambda job: self._is_overdue(job) and _is_stuck(job))
 
     def restore(self, jobs: list[Job]) -> None:
-        """Reserve for as many of these jobs as the budget allows, gangs first."""
+        """Reserve again for these jobs, gangs first, as far as the limits on reserved nodes allow (see `budget`)."""
         self._restore([job for job in jobs if is_gang(job)])
         self._restore([job for job in jobs if not is_gang(job)])
 
@@ -197,9 +206,7 @@ class Selection:
             failures = going_on
 
     def _admit(self, job: Job) -> bool:
-        """Hold the admission vote for a job before the first action if it needs one, and return whether it is
-        admitted.
-        """
+        """Return whether a job is admitted. If it is not yet, first hold its admission vote, ahead of `enqueue`."""
         if job.pending_phase:
             self.admits.add(job.key)
             if self._ssn.job_enqueueable(job):
@@ -209,7 +216,8 @@ class Selection:
     def _fails(self, job: Job) -> bool:
         """Try to reserve for a job, and return True if the job has no plan that is worth a reservation.
 
-        The job then backs off. Return False if the job got a reservation, or if only the budget prevents a reservation.
+        The job then backs off. Return False if the job got a reservation, or if it only needs more nodes than it may
+        reserve now.
         """
         ssn, last, most = self._ssn, self._too_large.get(job.uid), self._prospect(job).nodes
         if most < (1 if last is None else last.nodes):
@@ -225,7 +233,7 @@ class Selection:
             else:
                 self._too_large[job.uid] = TooLarge(len(plan.parts), ssn.steady + SIZE_S)
             return False
-        is_alone = plan is None or is_gang(job) or self._at_any_cost(job)
+        is_alone = plan is None or is_gang(job) or self._may_reserve_single_node(job)
         pauses, key = (self._back_offs, job.uid) if is_alone else (self._pauses, job.queue_name)
         pauses[key] = BACK_OFF.after(pauses.get(key, NO_PAUSE), "its plan has failed", ssn.steady)
         return True
@@ -233,10 +241,17 @@ class Selection:
     def _is_worthwhile(self, job: Job, plan: Plan) -> bool:
         if len(plan.parts) > 1 or (plan.awaited_in_queue and is_gang(job)):
             return True
-        return self._at_any_cost(job) or self._planner.has_known_end(plan)
+        return self._may_reserve_single_node(job) or self._planner.has_known_end(plan)
 
-    def _at_any_cost(self, job: Job) -> bool:
-        """Return whether a job gets a reservation even on a single node."""
+    def _may_reserve_single_node(self, job: Job) -> bool:
+        """Return whether a job deserves a reservation even if it needs one node, whose pods have unknown end times.
+
+        That is so in these cases:
+
+        - The job is partially bound, or has waited for `starving-after`.
+        - The job is within its queue's own share.
+        - The job goes before a job of its queue that has a reservation.
+        """
         if self._cannot_wait(job):
             return True
         if not (self._ranking.is_shared() or self._ranking.is_ordered()):
@@ -254,7 +269,10 @@ class Selection:
         return self._ranking.horizon_s(job, self._prospect(job).rank)
 
     def _prospect(self, job: Job) -> Prospect:
-        """Return a job's rank and the most nodes it may reserve. Equal jobs share one cached result."""
+        """Return the precedence that a job's reservation would have, and the most nodes that the job may reserve.
+
+        Similar jobs share one result, which is cached until the reservations change.
+        """
         table = self._table
         if self._prospects_at != table.changes:
             self._prospects_at, self._prospects = table.changes, {}
@@ -276,7 +294,10 @@ class Selection:
         return -self._prospect(job).rank.entitlement, -job.priority, job.created, job.key
 
     def _is_overdue(self, job: Job) -> bool:
-        """Return whether a job has waited long enough for a plan, has no reservation, and is not backing off."""
+        """Return whether a job has waited long enough for a reservation, has none, and is not backing off.
+
+        The job must also lack only resources. For example, it must not be waiting for its user's cap.
+        """
         ssn = self._ssn
         if job.queue is None or not (job.partially_bound or job.created <= ssn.now - self._after_s):
             return False
@@ -289,12 +310,14 @@ class Selection:
         return is_next and not ssn.is_capped(job)
 
     def _is_due(self, job: Job) -> bool:
-        """Return whether to plan a reservation for an overdue job now: it is worth one, and may reserve at least one
-        node.
+        """Return whether to plan a reservation now, for a job that has waited long enough.
+
+        The job must be allowed to reserve at least one node. A single pod is skipped if it is not admitted, or if a
+        similar plan in its queue was just found not worthwhile, unless `_may_reserve_single_node` holds.
         """
         ssn = self._ssn
         is_deferred = job.pending_phase or self._pauses.get(job.queue_name, NO_PAUSE).lasts(ssn.steady)
-        if is_deferred and not (is_gang(job) or self._at_any_cost(job)):
+        if is_deferred and not (is_gang(job) or self._may_reserve_single_node(job)):
             return False
         return self._prospect(job).nodes >= 1
 

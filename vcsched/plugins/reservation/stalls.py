@@ -4,8 +4,9 @@ A pod of unknown run time may run for ever, and the gang's drained nodes would i
 *stalls*, and is given up, when the number of pods that it waits for has not fallen for `stalled-after`.
 
 A pause of the same length follows. During the pause, no new reservation waits for a pod that ran throughout the stall.
-Otherwise one gang after another would wait for the same pods. The job's next reservation gets twice the time, so that
-it outlasts pods that do end.
+Otherwise one gang after another would wait for the same pods.
+
+The pods may only have been slow. So the job's next reservation may wait twice as long before it stalls.
 """
 
 from dataclasses import dataclass
@@ -44,9 +45,10 @@ class Stalls:
         self._pause = NO_PAUSE
 
     def gives_up(self, job: Job, awaited: int, now: float, steady: float) -> bool:
-        """Record how many pods a job's new plan waits for, and return whether its reservation has stalled.
+        """Record that a job's reservation waits for `awaited` pods. Return True if that has not fallen for too long.
 
-        A stall starts a pause, during which no new reservation waits for the pods that outlasted it.
+        The reservation has then stalled, and a pause begins. During the pause, no new reservation waits for the pods
+        that ran throughout the stall.
         """
         progress = self._jobs.setdefault(job.key, _Progress(self._limit_s))
         if awaited < progress.fewest:
@@ -63,7 +65,10 @@ class Stalls:
         return self._pause.lasts(steady)
 
     def has_outlasted(self, task: Task, steady: float) -> bool:
-        """Return whether a pod ran throughout the last stalled reservation. This is False once the pause has ended."""
+        """Return whether a pod ran throughout the last stalled reservation, so that new ones must not wait for it.
+
+        The result is False once the pause after that stall has ended.
+        """
         if not self.is_paused(steady) or task.status == RELEASING:
             return False
         started = task.pod.status.start_time

@@ -54,10 +54,10 @@ class ReservationQuery(NamedTuple):
 
 
 class Beside(NamedTuple):
-    """A task's request, increased by the reservations that the task must respect.
+    """A task's request plus what reservations need of its queue's limit, for checking both together.
 
-    - `request`: the task's request plus the amounts of these reservations.
-    - `gang`: the job that has the oldest of these reservations.
+    - `request`: the increased request.
+    - `gang`: the job of the first of these reservations, which the reason for waiting names.
     """
 
     gang: Job
@@ -97,12 +97,13 @@ class ReservationTable:
     # ------------------------------------------------------------------ upkeep
 
     def begin(self, ssn: Session) -> list[str]:
-        """Recompute the reservations that may be stale when a session opens. Return the keys of jobs that lost a node.
+        """Start a session: recompute the reservations whose nodes have changed.
 
-        No log records that a pod's run time has changed. Such a change is still picked up, because a reservation's
-        periodic trial counts as a change of its nodes.
+        Return the keys of the jobs that have a reserved node which no longer exists.
         """
         log = ssn.cluster.room_log
+        # No log records that a pod's run time has changed. Such a change is still picked up, because a reservation's
+        # periodic dry run counts as a change of its nodes.
         rows, self._seen = log.all_since(self._seen) if self.all else None, log.position
         log = ssn.cluster.node_log
         changed, self._seen_nodes = log.all_since(self._seen_nodes) if self.all else None, log.position
@@ -172,7 +173,10 @@ class ReservationTable:
             self._terms[:, row] = [*terms, kept.earliest, *spare]
 
     def _clear(self, kept: ActiveReservation) -> None:
-        """Clear a reservation's entries, except in rows that were renumbered and now belong to another one."""
+        """Clear the entries of a reservation's nodes, except in rows that another reservation has taken over.
+
+        That can happen when the node table is renumbered.
+        """
         for row in kept.rows:
             if row in self._at_row and self._at_row[row][0] is kept:
                 del self._at_row[row]
@@ -187,7 +191,7 @@ class ReservationTable:
     # ------------------------------------------------------------------ shares
 
     def in_queue(self, queue: Queue | None) -> Sequence[ActiveReservation]:
-        """Return the reservations of a queue's jobs, oldest first."""
+        """Return the reservations of a queue's jobs, in the order in which they were made or last renewed."""
         return self._in_queue.get(queue, ())
 
     def weighs_entitlements(self) -> bool:
@@ -197,20 +201,24 @@ class ReservationTable:
         return self._weighs_entitlements
 
     def is_indifferent_to(self, queue: Queue | None) -> bool:
-        """Return whether a queue has no reservation, and no other reservation depends on a pod's entitlement."""
+        """Return whether reservations treat a queue's pods the same whether or not the queue is within its share.
+
+        That is so if the queue has no reservation itself, and no other reservation depends on a pod's share.
+        """
         return queue not in self._in_queue and not self.weighs_entitlements()
 
     def before(self, asker: ReservationQuery, queue: Queue) -> list[ActiveReservation]:
-        """Return the reservations in a queue that a task must respect.
+        """Return the reservations in `queue` that the task described by `asker` must respect.
 
-        Gangs that are already pipelined are left out, because their queue is charged for them.
+        Gangs that are already pipelined are left out, because the queue's usage includes them.
         """
         in_queue = self.in_queue(queue) if asker.nominated < 0 else ()
         return [kept for kept in in_queue if respects(asker, kept) and not kept.job.is_pipelined()]
 
     def before_in(self, asker: ReservationQuery, names: Container[str]) -> list[ActiveReservation]:
-        """Return the reservations that a task must respect in `names`, which is a capability or a set of queue
-        names.
+        """Return the reservations under one limit that the task described by `asker` must respect.
+
+        `names` is the limit: a `Capability`, or the names of the queues that it covers.
         """
         queues = [queue for queue in self._in_queue if queue is not None and queue.name in names]
         return [kept for queue in queues for kept in self.before(asker, queue) if counts_against(names, kept.job)]
@@ -243,12 +251,13 @@ class ReservationTable:
         return [kept.hold() for kept in self.all.values()]
 
     def has_sensitive(self) -> bool:
-        """Return whether the pods of some reservation may conflict with any other pod."""
+        """Return whether some reserved gang has anti-affinity or spread constraints, so that any pod might block it."""
         return bool(self._sensitive)
 
     def conflicting(self, kinds: frozenset[str]) -> list[ActiveReservation]:
-        """Return the reservations whose pods may conflict with a task of these `conflict_kinds`, even if amounts
-        fit.
+        """Return the reservations whose gangs might conflict with a task other than by amounts, as over a host port.
+
+        `kinds` is the result of `conflict_kinds` for the task.
         """
         candidates = self.all.values() if kinds else self._sensitive
         return [kept for kept in candidates if may_conflict(kinds, kept.conflict_kinds)]
@@ -266,8 +275,11 @@ class ReservationTable:
         namespace: str,
         closed: Sequence[int] = (),
     ) -> None:
-        """Fail the nodes on which the request would take reserved resources, and the reserved rows in `closed`. `nodes`
-        may be many rows or one."""
+        """Filter out the nodes on which `request` would take resources that are reserved against the task `asker`.
+
+        The reserved nodes whose rows are in `closed` are filtered out too. `namespace` is that of the task, and decides
+        how the reason names the reserved gang.
+        """
         if isinstance(nodes, OneNode):
             row, kept, idle = nodes.row, self.at(nodes.row), nodes.table.cells.idle
             if kept is not None and (row in closed or (respects(asker, kept) and not self.leaves(idle, request, row))):
@@ -293,7 +305,11 @@ class ReservationTable:
         return f"node(s) kept for {as_holder(only.job, namespace)}"
 
     def withholds(self, asker: ReservationQuery, request: Request, idle: Any, rows: Any) -> Any:
-        """Return a mask of the rows on which the request would take amounts that are reserved against the task."""
+        """Return a mask of the nodes in `rows` on which `request` would take reserved resources.
+
+        Only the reservations that the task `asker` must respect count. `idle` has the nodes' idle resources, by column
+        and row.
+        """
         terms = self._terms
         refused: Any = False
         for column, amount in request.items:
@@ -305,8 +321,9 @@ class ReservationTable:
         return refused
 
     def _go_first(self, asker: ReservationQuery, rows: Any) -> Any:
-        """Return a mask of the rows whose reservations the task must respect, as `respects` does but ignoring
-        lending.
+        """Return a mask of the nodes in `rows` whose reservations have precedence over the task `asker`.
+
+        This is `respects` for many nodes at once, except that it makes no exception for guests.
         """
         terms = self._terms
         priority, due = terms[PRIORITY, rows], terms[AT, rows]
@@ -328,30 +345,27 @@ class ReservationTable:
         return None if there is None else there[0]
 
     def host_of(self, asker: ReservationQuery, row: int) -> ActiveReservation | None:
-        """Return the reservation that would lend this node to the task, or None. The task would run as an evictable
-        guest.
-        """
+        """Return the reservation whose guest the task `asker` would be on the node in `row`, or None."""
         kept = self.at(row)
         if kept is None or not (asker.is_guest and kept.lends):
             return None
         return kept if respects(asker._replace(is_guest=False), kept) else None
 
     def lent_to(self, asker: ReservationQuery, nodes: Nodes) -> Any:
-        """Return a mask of the reserved nodes that would be lent to the task. The task would run as an
-        evictable guest.
-        """
+        """Return a mask of the reserved nodes on which the task `asker` would run as a guest."""
         return self._go_first(asker, nodes.rows) & (self._terms[LENDS, nodes.rows] == 1) & asker.is_guest
 
     def refuse_unlent(self, asker: ReservationQuery, queue: Queue, nodes: Nodes, verdict: Any) -> None:
-        """Filter out all nodes, except the reserved nodes that a gang of this queue would lend to the task."""
+        """Filter out all nodes except those on which the task `asker` would be the guest of a gang of `queue`."""
         is_own = np.isin(self._terms[NUMBER, nodes.rows], [kept.number for kept in self.in_queue(queue)])
         refused = np.logical_not(is_own & self.lent_to(asker, nodes))
         verdict.fail(refused, "node(s) not lent by the gang for which the queue's share is kept", UNSCHEDULABLE)
 
     def withheld(self, ssn: Session, asker: ReservationQuery, openings: Openings, request: Request) -> int:
-        """Return how many of the free slots in `openings` the task may not use because they are reserved.
+        """Return how many of the pods that would fit the free resources cannot start because of reservations.
 
-        `openings` must be up to date.
+        `openings` has how many pods with this request fit each node, and must be up to date. Only the reservations that
+        the task `asker` must respect count.
         """
         log = ssn.cluster.room_log
         if self._withheld_at != log.position:
@@ -369,16 +383,17 @@ class ReservationTable:
         return pods
 
     def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> dict[ActiveReservation, int]:
-        """Return, for each reservation, how many free slots it withholds from pods with this request.
+        """Return, for each reservation, how many pods with this request it keeps off its nodes.
 
-        `takes` has the number of free slots by node row. The resources of pipelined pods still count as idle. So
-        nothing is withheld on a node where all idle resources may be used.
+        `takes` has, by node row, how many such pods would fit without reservations.
         """
         found: dict[ActiveReservation, int] = {}
         nothing = [0.0] * len(idle)
         for row, count in takes.items():
             if (there := self._at_row.get(row)) is not None:
                 beside = _fit(idle, row, request, there[1])
+                # The resources of pipelined pods still count as idle. So nothing is withheld on a node where all idle
+                # resources may be used.
                 if beside < count and (not beside or beside <= _fit(idle, row, request, nothing)):
                     found[there[0]] = found.get(there[0], 0) + count - beside
         return found
@@ -396,12 +411,12 @@ def _fit(idle: Cells, row: int, request: Request, more: list[float]) -> int:
 
 
 def respects(asker: ReservationQuery, kept: ActiveReservation) -> bool:
-    """Return whether a task must stay off a reservation's resources.
+    """Return whether the task described by `asker` must stay off the resources of the reservation `kept`.
 
     That is so if all of these hold:
 
     - The reservation has precedence over the task.
-    - The task is not known to end before the reservation is due.
+    - The task is not known to end before the reserved gang starts.
     - The reservation does not lend its nodes to the task.
     """
     if asker.is_guest and kept.lends:

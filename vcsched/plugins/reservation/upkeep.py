@@ -1,7 +1,7 @@
 """Makes, moves and ends reservations.
 
-A reservation ends when its gang starts or is deleted, or when a trial shows that the gang would no longer start, or
-only much later. It moves to other nodes when they will be free sooner.
+A reservation ends when its gang starts or is deleted. It also ends when a dry run shows that the gang would no longer
+start, or only much later. A reservation moves to other nodes when these will be free sooner.
 """
 
 from functools import partial
@@ -30,9 +30,9 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.table import ReservationTable
 
 CHECK_S: Final = 60.0
-"""The seconds after which a reservation's trial is repeated even if nothing is known to have changed."""
+"""The seconds after which a reservation's dry run is repeated even if nothing is known to have changed."""
 CHECKS: Final = 8
-"""The most periodic trials of reservations in one session.
+"""The most periodic dry runs of reservations in one session.
 
 The first of them, and those of reservations with a known start, also look for better nodes.
 """
@@ -87,7 +87,11 @@ class Upkeep:
         return [kept.job for kept in lost]
 
     def review(self) -> None:
-        """Move reservations to better nodes, and replace those on whose nodes the gang would no longer start."""
+        """Check the reservations before the first action.
+
+        A reservation moves if other nodes will be free sooner. It is planned again if its gang would no longer start on
+        its nodes.
+        """
         if self._ranked_at != self._ssn.cluster.changes:
             self._ranked_at = self._ssn.cluster.changes
             owed = [kept for kept in self._table.all.values() if kept.rank.is_owed]
@@ -118,16 +122,17 @@ class Upkeep:
             self._table.set_rank(self._ssn, kept, rank)
 
     def end_started(self) -> None:
-        """End the restored reservations whose gangs have started in this session.
+        """End the reservations that were made at the start of this session, if their gangs have started since.
 
-        Such a gang may have fitted all along, and its reservation must not delay other jobs until the next session.
+        After a restart, a gang gets its reservation before any action has tried to place it, so it may start at once.
+        Its reservation must then not delay other jobs until the next session.
         """
         if self.restored and self._changes_seen != self._ssn.cluster.changes:
             self._end_needless(filter(self._stands, self.restored))
             self._changes_seen = self._ssn.cluster.changes
 
     def end_used(self) -> None:
-        """End the reservations whose gangs have started in this session, so that their amounts do not count twice."""
+        """End the reservations whose gangs have started, so that no amount counts as both used and reserved."""
         self._end_needless(self._table.all.values())
 
     def finish(self) -> list[Job]:
@@ -164,8 +169,11 @@ class Upkeep:
     # ------------------------------------------------------------------ making and ending
 
     def reserve(self, job: Job, plan: Plan, number: int | None = None) -> ActiveReservation:
-        """Give a job the nodes of a plan. The reservations that it displaces move or end. `number` is that of the
-        reservation which this one replaces."""
+        """Reserve the nodes of `plan` for a job, and return the reservation.
+
+        Other reservations on these nodes move or end. If this one replaces an earlier reservation of the job, pass the
+        `number` of that reservation, so that the job keeps its seniority.
+        """
         rank, there = self._planner.rank_of(job), [self._table.at(self._ssn.nodes[name].row) for name in plan.parts]
         displaced = [kept for kept in dict.fromkeys(there) if kept is not None]
         behind = [kept for kept in self._table.all.values() if outranks(rank, kept)] if number is None else []
@@ -189,7 +197,10 @@ class Upkeep:
         self._ranked_at = -1
 
     def _move_aside(self, kept: ActiveReservation) -> None:
-        """Move a displaced reservation to unreserved nodes at once, so that it keeps the other nodes it has drained."""
+        """Plan a reservation again, on unreserved nodes, right after another job has taken some of its nodes.
+
+        Doing so at once lets it keep the other nodes that it has drained, before other pods fill them.
+        """
         if (most := budget.most_nodes(self._ssn, self._table, kept.job, kept.rank)) < 1:
             return
         unreserved = [node.row for node in self._ssn.nodes.values() if self._table.at(node.row) is None]
@@ -234,9 +245,10 @@ class Upkeep:
     # ------------------------------------------------------------------ checking and moving
 
     def _due_for_check(self) -> tuple[list[ActiveReservation], list[ActiveReservation]]:
-        """Return the reservations whose trial must be repeated.
+        """Return the reservations whose dry run must be repeated, in two lists.
 
-        These are all reservations whose nodes or queue have changed, and the oldest of the other reservations.
+        The first has all reservations whose nodes or queue have changed. The second has up to `CHECKS` others, which
+        have gone unchecked for the longest time.
         """
         reservations, before = self._table.all.values(), self._ssn.steady - CHECK_S
         versions = {kept.queue: _version_of(self._ssn, kept.queue) for kept in reservations if kept.queue is not None}
@@ -256,7 +268,7 @@ class Upkeep:
         A reservation is due in two cases:
 
         - One of the gang's pods now fits a node that the gang may reserve.
-        - A pod has left a reserved node that the gang lends to other pods.
+        - A pod has left one of the reserved nodes, and the reservation allows guests. Perhaps only guests are left.
         """
         ssn, table = self._ssn, self._table
         if not self._freed:
@@ -270,9 +282,7 @@ class Upkeep:
         return sorted(due, key=precedence)[:MOVES]
 
     def _try_to_move(self, kept: ActiveReservation) -> bool:
-        """Look for better nodes for a reservation. Return False if the session's search budget does not allow the
-        search.
-        """
+        """Look for better nodes for a reservation. Return False if the session has no search budget left for that."""
         ssn, search = self._ssn, ("reservation", kept.uid)
         if not ssn.search_budget.allows(search):
             return False
@@ -282,7 +292,7 @@ class Upkeep:
         return True
 
     def _holds(self, kept: ActiveReservation) -> bool:
-        """Repeat a reservation's trial, and return whether its gang would still start on the reserved nodes."""
+        """Repeat a reservation's dry run, and return whether its gang would still start on the reserved nodes."""
         kept.checked_at, kept.is_suspect = self._ssn.steady, False
         self._note_overruns(kept, strict=False)
         return self._planner.plan(kept.job, kept.rows, is_timed=False) is not None
@@ -326,9 +336,12 @@ class Upkeep:
     def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
         """Choose between `moved`, a plan on other nodes, and a new plan on the nodes that are already reserved.
 
-        Drained resources are certain, but a guessed end time is not. So if `moved` rests on guesses, it wins only if
-        more of its resources are free already. If run times have been recorded, `moved` also wins if as much is free,
-        or if it halves the wait.
+        Resources that are drained already are certain, but a guessed end time is not. So `moved` wins in these cases:
+
+        - Its start follows from known end times, or from the queue's limits.
+        - More of its resources are free already.
+        - The guesses rest on recorded run times, and `moved` has as much free or halves the wait.
+        - The reserved nodes no longer work.
         """
         ssn = self._ssn
         if moved.waits_for_queue or self._planner.has_known_end(moved):
@@ -340,8 +353,9 @@ class Upkeep:
         return moved if same is None or (has_records and 2 * (moved.at - ssn.now) < same.at - ssn.now) else same
 
     def _has_slipped(self, kept: ActiveReservation, plan: Plan) -> bool:
-        """Return whether a borrowing job's new plan starts so far beyond its horizon that the reservation should
-        end.
+        """Return whether a borrowing job's expected start has moved so far ahead that its reservation should end.
+
+        The limit is `SLIP` times the wait that a new reservation would be allowed.
         """
         return budget.is_too_distant(self._ssn, kept.job, plan, SLIP * self._ranking.horizon_s(kept.job, kept.rank))
 
@@ -352,9 +366,10 @@ class Upkeep:
         return self._stalls.gives_up(job, len(plan.awaited()), self._ssn.now, self._ssn.steady)
 
     def _note_overruns(self, kept: ActiveReservation, *, strict: bool) -> None:
-        """Stop trusting the run-time estimates of namespaces whose pods on the reserved nodes have exceeded theirs.
+        """Look for pods on the reserved nodes that have run for longer than their stated run-time estimates.
 
-        With `strict`, for a gang that should have started by now, there is no tolerance.
+        All estimates of such a pod's namespace are then ignored for a while. A small overrun is tolerated unless
+        `strict` is set, as it is for a gang that should have started by now.
         """
         ssn = self._ssn
         for name in kept.plan.parts:
@@ -363,7 +378,7 @@ class Upkeep:
 
 
 def _could_use(ssn: Session, reservations: list[ActiveReservation], rows: list[int]) -> set[ActiveReservation]:
-    """Return the reservations whose gangs have a pod that fits one of these nodes."""
+    """Return the reservations whose gangs have a pod that fits the free resources of a node in `rows`."""
     free = ssn.node_table.future[:, rows]
     requests = {request for kept in reservations for request in kept.requests}
     fitting = {request for request in requests if slots_in(free, request.items).any()}

@@ -1,6 +1,8 @@
-"""The resource-strategy-fit plugin: the strategy score, scarce resource avoidance and the proportional filter.
+"""The resource-strategy-fit plugin, which has two scores and a filter (spec 06 §7.3 to §7.5).
 
-All three are formulas over the cells of one node (spec 06 §7.3 to §7.5).
+- The strategy score packs some resources and spreads others.
+- The score for scarce resource avoidance (`sra`) prefers nodes without scarce resources.
+- The `proportional` filter keeps cpu and memory free for a node's idle devices.
 """
 
 from collections.abc import Hashable
@@ -69,9 +71,10 @@ class ResourceStrategyFit(Plugin):
         return PodStrategy(kind, annotations.get(SCORING_WEIGHTS, "")) if kind else None
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score each node by the weighted mean of how full, or how empty, each requested resource would be.
+        """Score each node by the weighted mean over the pod's resources of how full or how empty the node would be.
 
-        A node on which one of those resources would be exceeded gets 0.
+        Fuller is better for a resource that is packed, and emptier for one that is spread. A node that has too little
+        of one of these resources gets 0.
         """
         own = next((part for part in ask.form.extra if isinstance(part, PodStrategy)), None)
         strategies = self._strategies if own is None else of_pod(own)
@@ -90,7 +93,7 @@ class ResourceStrategyFit(Plugin):
         return maths.where(fits, total / weights * MAX_SCORE * self._weight, 0.0) if weights else 0.0
 
     def score_scarce(self, ask: Ask, nodes: Nodes) -> Any:
-        """Return a score that falls with the scarce resources a node has; 0 if it lacks a requested resource."""
+        """Prefer nodes with fewer kinds of scarce resources. A node that lacks a requested resource gets 0."""
         alloc = nodes.alloc
         present = sum((alloc[name] > 0) * weight for name, weight in self._scarce.items())
         score = (1 - present / sum(self._scarce.values())) * MAX_SCORE * self._scarce_weight

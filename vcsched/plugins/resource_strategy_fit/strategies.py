@@ -24,7 +24,7 @@ class Strategy(msgspec.Struct, frozen=True):
 
 
 class PodStrategy(NamedTuple):
-    """The two annotations of a pod that chooses its own strategy, as they are written."""
+    """The raw text of the two annotations by which a pod chooses its own scoring type and resource weights."""
 
     type: str
     weights: str
@@ -58,7 +58,10 @@ class Strategies:
 
 @lru_cache(maxsize=1024)
 def of_pod(given: PodStrategy) -> dict[str, Strategy]:
-    """Return a pod's strategies by resource. Annotations that cannot be used are logged once, and give none."""
+    """Return the strategy for each resource that a pod's annotations choose.
+
+    If the annotations are invalid, log a warning once and return {}.
+    """
     try:
         weights = msgspec.json.decode(given.weights, type=dict[str, int])
     except msgspec.DecodeError:

@@ -24,15 +24,15 @@ class Affinities:
         self._order = {role: place - len(order) for place, role in enumerate(order)}
 
     def rank(self, role: str) -> tuple[int, int]:
-        """Return the sort key of a role: the stated order, then the strongest affinity."""
+        """Return the key by which roles are sorted for placement: the annotated order, then the kind of affinity."""
         return self._order.get(role, 0), -self.strength.get(role, 0)
 
     def attraction(self, role: str, pods: Mapping[str, int]) -> int:
-        """Return how many of these pods, counted by role, attract a role."""
+        """Return how many of `pods`, given as counts by role, have an affinity with `role`."""
         return sum(count for other, count in pods.items() if (role, other) in self._attract)
 
     def repulsion(self, role: str, pods: Mapping[str, int]) -> int:
-        """Return how many of these pods, counted by role, repel a role."""
+        """Return how many of `pods`, given as counts by role, have an anti-affinity with `role`."""
         return sum(count for other, count in pods.items() if (role, other) in self._repel)
 
     def _pairs(self, groups: list[list[str]], alone: int, with_others: int) -> set[tuple[str, ...]]:

@@ -13,7 +13,10 @@ if TYPE_CHECKING:
 
 
 class Bucket:
-    """Pods that should share a node. `waiting` have no node yet, and `on_node` counts the others by node row."""
+    """A group of one job's pods that should share a node.
+
+    `waiting` has the pods that have no node yet. `on_node` has the number of placed pods, by node row.
+    """
 
     def __init__(self, number: int) -> None:
         self.number = number
@@ -77,6 +80,6 @@ class Buckets:
 
 
 def _weight(task: Task) -> float:
-    """Return a pod's size as one number: milli-CPUs, MiB, and thousandths of other resources."""
+    """Return a pod's size as one number: the sum of its milli-CPUs, MiB, and thousandths of other resources."""
     units = {CPU: 1.0, MEMORY: 2.0**-20}
     return sum(amount * units.get(name, scale(name)) for name, amount in task.request.by_name.items())

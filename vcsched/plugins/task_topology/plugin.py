@@ -1,4 +1,7 @@
-"""The task-topology plugin class, which orders pods and scores nodes by bucket (spec 07 §2.4-2.6)."""
+"""The task-topology plugin class, which orders pods and scores nodes (spec 07 §2.4-2.6).
+
+Both follow the job's *buckets*: the groups of its pods that should each share one node.
+"""
 
 from typing import TYPE_CHECKING, Any, override
 
@@ -21,14 +24,17 @@ _BESIDE_FRAGMENTATION = 100_000  # points for each pod; that plugin gives 1,000 
 
 
 class JobBuckets(Ledger):
-    """The buckets of each job that this session has used. As a ledger, it updates them with each placement."""
+    """The buckets (groups of pods that should share a node) of each job, built on first use in a session.
+
+    As a ledger, it updates them with each placement.
+    """
 
     def __init__(self, ssn: Session, jobs: dict[Job, Affinities]) -> None:
         self._jobs, self._is_exact = jobs, not ssn.compat.volcano_topology
         self._built: dict[Job, Buckets] = {}
 
     def of(self, task: Task) -> Buckets | None:
-        """Return the buckets of a pod's job, or None if it states no affinities."""
+        """Return which pods of a task's job should share nodes, or None if the job states no affinities."""
         job = task.job
         if job is None or job not in self._jobs:
             return None
@@ -95,7 +101,10 @@ class TaskTopology(Plugin):
                 ssn.event(job, "Warning", REASON_INVALID, f"{error}; the job is placed without task topology")
 
     def compare(self, a: Task, b: Task) -> int:
-        """Order pods by bucket, the one with the most waiting pods first, and inside a bucket by role."""
+        """Compare two pods of one job, so that pods which should share a node are placed one after another.
+
+        The group with the most unplaced pods comes first. Within a group, pods are ordered by role.
+        """
         buckets = self._buckets.of(a)
         if buckets is None or a.job is not b.job:
             return 0
@@ -107,7 +116,10 @@ class TaskTopology(Plugin):
         return int(first > second) - int(first < second)
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score a node by how many pods of the bucket are on it or would fit it, less those that repel the pod."""
+        """Score each node by how many of the pods that should share a node with this pod are on it or would fit it.
+
+        Each pod on the node that has an anti-affinity with this pod's role counts as minus one.
+        """
         task, buckets = ask.task, self._buckets.of(ask.task)
         bucket = buckets.of.get(task) if buckets is not None else None
         if buckets is None or bucket is None:

@@ -1,7 +1,8 @@
-"""How many pods of a job may be evicted at once (spec 05 §14, §15).
+"""Computes how many pods of a job `tdm` may evict at once (spec 05 §14, §15).
 
-The PodGroup says how many must stay (`jdb-min-available`), or else how many may be missing (`jdb-max-unavailable`): a
-number, or a percentage of the job's pods, rounded up. Without either, one pod is evicted at a time.
+An annotation of the PodGroup says how many pods must stay (`jdb-min-available`), or else how many may be missing
+(`jdb-max-unavailable`). The value is a number, or a percentage of the job's pods, rounded up. Without either
+annotation, one pod is evicted at a time.
 """
 
 import math

@@ -1,8 +1,8 @@
 """tdm: revocable zones, whose nodes accept only pods that may be evicted, and only for some hours.
 
-Node label `volcano.sh/revocable-zone` names the zone, argument `tdm.revocable-zone.<zone>` its hours. Outside these
-hours the shuffle action evicts the pods there, a few at a time. A zone whose hours cannot be read accepts no pods,
-and none are evicted from it.
+The node label `volcano.sh/revocable-zone` names the zone, and the argument `tdm.revocable-zone.<zone>` sets its hours.
+Outside these hours the shuffle action evicts the pods there, a few at a time. A zone whose hours cannot be read accepts
+no pods, and none are evicted from it.
 """
 
 from collections.abc import Hashable, Sequence
@@ -95,18 +95,14 @@ class Tdm(Plugin):
         return f"revocable zone {zone} not support"
 
     def hours(self, ask: Ask) -> Hashable:
-        """Return the zones that are closed now. Cached results of the filter and score are valid while these stay
-        equal.
-        """
+        """Return the revocable zones that are closed now. Cached filter results and scores last until they change."""
         return frozenset(self._closed)
 
     def hours_and_nodes(self, ask: Ask) -> Hashable:
         return self.hours(ask), self._ssn.cluster.node_log.position
 
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Filter out revocable nodes: always for a pod that does not opt in, and for all pods outside the zone's
-        hours.
-        """
+        """Filter out the nodes of revocable zones, unless the pod has opted in and the zone is within its hours."""
         zones = nodes.label(REVOCABLE_ZONE)
         allowed = may_be_revoked(ask.task)
         for zone in {zone for zone in zones.values if zone}:
@@ -123,9 +119,10 @@ class Tdm(Plugin):
     # ------------------------------------------------------------------ victims
 
     def of_ordinary_nodes(self, preemptor: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Return the preemptable candidates on non-revocable nodes, within their disruption budgets, and the vote.
+        """Return the candidates that the preemptor may evict, and the plugin's vote.
 
-        A preemptor that is itself preemptable or revocable gets no victims.
+        These are the preemptable pods outside revocable zones, as far as their jobs' disruption budgets allow. A
+        preemptor gets no victims if it is preemptable itself, or may run in revocable zones.
         """
         if preemptor.preemptable or may_be_revoked(preemptor):
             return (), REJECT

@@ -31,7 +31,7 @@ class Estimator:
         )
 
     def of(self, task: Task, load: float) -> tuple[float, float]:
-        """Return the millicores and bytes that a task adds to a node whose load (0 to 1) is given."""
+        """Return the (millicores, bytes) that a new pod is expected to use, on a node whose `load` is from 0 to 1."""
         risk = self._risk_factor if load >= self._risk_threshold else 1.0
         if task.best_effort:
             return self._best_effort[0] * risk, self._best_effort[1] * risk
@@ -57,7 +57,10 @@ def _amount(args: Arguments, key: str, default: str, read: Callable[[str], int],
 
 
 def _limit(spec: PodSpec, name: str) -> float:
-    """Return a pod's limit: that of its containers and sidecars together, or of its largest init step."""
+    """Return a pod's effective limit of the resource `name`.
+
+    That is the sum over its containers and sidecars, or the peak while its init containers run if that is higher.
+    """
     sidecars = peak = 0.0
     for container in spec.init_containers:
         peak = max(peak, sidecars + _own_limit(container, name))

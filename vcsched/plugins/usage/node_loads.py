@@ -1,4 +1,4 @@
-"""The load of each node by row: what was measured, plus estimates for pods that are too new for that (spec 06 §6.6)."""
+"""Tracks each node's load: the measurement, plus estimates for pods that are too new to show in it (spec 06 §6.6)."""
 
 import math
 from collections.abc import Mapping
@@ -29,11 +29,11 @@ class NodeLoads(Ledger):
 
     - `measured`: the cpu and memory load in percent, as float64[2, n]. It is 0 where the measurement is stale.
     - `idle`: the weighted fraction of each node that is expected to be unused, as float64[n]. It is 0 where the
-      measurement is stale. A session's operations update `idle`.
+      measurement is stale. It follows the placements and evictions of a session.
     - `version`: changes whenever a row is recomputed.
 
-    A row is recomputed when its node, its pods or the measurements change. A row is also recomputed when its
-    measurement or an estimate expires, at the time in `_due`.
+    A row is recomputed when its node, its pods or the measurements change, and when its measurement or an estimate
+    expires.
     """
 
     lasting: ClassVar[bool] = True
@@ -50,7 +50,7 @@ class NodeLoads(Ledger):
         self._rows: dict[int, _Row] = {}  # of nodes with a fresh load
 
     def begin(self, ssn: Session, window_s: float) -> None:
-        """Bring the rows up to date. A pod gets an estimate until it has run for `window_s` seconds."""
+        """Update the nodes' loads for a session. A pod's load is estimated until it has run for `window_s`."""
         cluster, known, n = ssn.cluster, len(self.idle), ssn.node_table.n
         changed = cluster.room_log.all_since(self._position) if self._epoch == cluster.epoch else None
         self._epoch, self._position = cluster.epoch, cluster.room_log.position
@@ -96,7 +96,10 @@ class NodeLoads(Ledger):
 
     @override
     def apply(self, op: Op, again: Any = None) -> Estimate | None:
-        """Add the estimate of a placed task, or remove that of an evicted one. Returns the estimate that it had."""
+        """Add the estimated load of a placed pod to its node, or remove that of an evicted pod.
+
+        Return the pod's previous estimate, if any, for `undo`.
+        """
         state = self._rows.get(op.node.row) if op.node is not None else None
         if state is None:
             return None
@@ -114,7 +117,11 @@ class NodeLoads(Ledger):
 
 
 class _Row:
-    """One node with a fresh load: the estimates of its new pods by uid, and the weighted load with them."""
+    """The load of one node that has a fresh measurement.
+
+    `estimates` has the expected usage of the node's new pods, by uid. `load` and `idle` are the used and the unused
+    fraction of the node, with these estimates included, as weighted means over cpu and memory.
+    """
 
     __slots__ = ("_added", "_capacity", "_measured", "_weights", "estimates", "idle", "load")
 
@@ -131,7 +138,7 @@ class _Row:
         self._weigh()
 
     def put(self, uid: str, estimate: Estimate | None) -> Estimate | None:
-        """Set or remove the estimate of a pod, and return the one it had."""
+        """Set a pod's estimated usage, or remove it if `estimate` is None. Return the previous estimate, if any."""
         before = self.estimates.pop(uid, None)
         if estimate is not None:
             self.estimates[uid] = estimate

@@ -1,7 +1,7 @@
 """The usage plugin: a filter by measured load, and a score that also counts new pods (spec 06 §6.3, §6.4).
 
-`daemon.loads` fetches the measurements beside the sessions. A node without a fresh one passes the filter and scores 0,
-so it is never mistaken for an idle node.
+`daemon.loads` fetches the measurements in another thread. A node without a fresh measurement passes the filter. But it
+scores 0, so that it is never preferred as if it were idle.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -62,7 +62,7 @@ class Usage(Plugin):
         verdict.fail(self._overloaded[1][nodes.rows], MEMORY_REASON, UNRESOLVABLE)
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Return the part of each node that is expected to be unused, times 100 and the weight."""
+        """Score each node by the fraction of it that is expected to be unused, times 100 and the weight."""
         return self._loads.idle[nodes.rows] * MAX_SCORE * self._weight
 
     def version(self, ask: Ask) -> int:

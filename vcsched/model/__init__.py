@@ -1,4 +1,5 @@
-"""The domain model: Kubernetes rules as pure functions, and the objects of the cluster state as slotted classes.
+"""The domain model: Kubernetes' scheduling rules as pure functions, and the classes for jobs, tasks, nodes and queues.
 
-Nothing here reads a table or a socket. Sums are columns of the cache; objects have identity, status and sets.
+Nothing here owns a numpy table or does I/O. An object has only its identity, its status and its links to other objects.
+Sums, such as the resources in use on a node, are in the tables of the package `cache`.
 """

@@ -1,5 +1,6 @@
-"""What a job knows about the objects that its PodGroup is derived from (spec 10). `cache.derived` maintains these
-records.
+"""The data that a job keeps if vcsched derives its PodGroup from a workload, such as a JobSet (spec 10).
+
+`cache.derived` maintains this data.
 """
 
 from typing import TYPE_CHECKING
@@ -10,7 +11,10 @@ if TYPE_CHECKING:
 
 
 class Stages:
-    """The progress of a gang whose minimum depends on the pods that its operator has created."""
+    """The progress of a gang whose operator creates the pods in stages, as Spark creates executors after the driver.
+
+    The gang's minimum depends on the stage that it has reached.
+    """
 
     __slots__ = ("is_exclusive", "started")
 
@@ -20,7 +24,10 @@ class Stages:
 
 
 class Derived:
-    """The origin of a job whose PodGroup exists in the cache only."""
+    """Describes the workload from which a derived gang was inferred.
+
+    The PodGroup of such a gang exists only in the scheduler's cache, and not in the API server.
+    """
 
     __slots__ = (
         "about", "groups", "is_evicted_whole", "is_missing", "kind",

@@ -1,7 +1,7 @@
-"""The pause of all evictions and force deletions.
+"""Reads the annotation with which an administrator pauses all evictions and force deletions.
 
-The pause is an annotation on the Queue `root`, which always exists, belongs to no Helm release, and is the same for all
-replicas and shards. `Evictor` enforces it in the scheduler, and `Cluster.evict` in the controllers.
+The annotation is on the Queue `root`, because that object always exists, belongs to no Helm release, and is the same
+for all replicas and shards. `Evictor` enforces the pause in the scheduler, and `Cluster.evict` in the controllers.
 """
 
 from collections.abc import Mapping

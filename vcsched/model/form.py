@@ -3,8 +3,8 @@
 A form is what a pod's spec requires of a node. Pods of one template share a form, so a filter or score is computed once
 for all of them. Labels are not part of a form, since every pod of a job controller has a unique index label.
 
-A shape has three parts: a form, the label selectors in use that the pod matches, and what the pod's claims need, since
-each pod may have claims of its own (docs/design.md#shapes).
+A shape adds two things to a form: which of the label selectors in use match the pod, and what the pod's claims need.
+Claims are not part of the form, because each pod of a template may have claims of its own (docs/design.md#shapes).
 """
 
 from collections.abc import Callable, Hashable
@@ -25,7 +25,9 @@ if TYPE_CHECKING:
 
 VOLUMES: Final = "volumes"
 DEVICES: Final = "devices"
-"""The kinds of held resources whose needs a shape has as attributes."""
+"""The names of the two held resources for which `Shape` has an attribute of its own: `Shape.need` and
+`Shape.devices`.
+"""
 
 
 @mypyc_attr(weakrefs=True)
@@ -33,9 +35,9 @@ class Form:
     """What a pod's spec asks of a node. Pods with equal requirements share one instance.
 
     - `spec`: the spec of the first pod that was seen with this form.
-    - `extra`: the keys that enabled plugins declared with `shape_key`.
-    - `pinned`: the entry of `extra` about CPUs that the kubelet pins; None for most pods.
-    - `limits`: the entry of `extra` that device plugins read.
+    - `extra`: further pod data that filters or scores read, such as the values that plugins return from `shape_key`.
+    - `pinned`: the entry of `extra` that says which pinned CPUs the pod needs; None for most pods.
+    - `limits`: the entry of `extra` that has the pod's limits for shared cards and other extended resources, or None.
     - `asked`: if `request` includes charges for devices, the same form without these charges.
 
     Plugins cache parsed rules with `compiled`, so a rule is parsed once per form.
@@ -52,7 +54,9 @@ class Form:
         self._compiled: dict[Callable[[Form], Any], Any] = {}
 
     def as_asked(self) -> Form:
-        """Return the form whose request has only the amounts of the pod's spec."""
+        """Return this form with only the requests in the pod's spec, without the charges that held resources have
+        added.
+        """
         return self if self.asked is None else self.asked
 
     def compiled[T](self, make: Callable[[Form], T]) -> T:
@@ -74,7 +78,8 @@ class Shape:
     - `devices`: what the pod's resource claims need; None without such claims.
     - `needs`: all needs, by kind of held resource.
     - `of_queue`: the values that plugins with a `queue_key` read from the pod's queue.
-    - `exposure`: what the rules on node health read about the pod.
+    - `exposure`: the nodes on which earlier pods of the same owner have failed, and the maintenance that would
+      interrupt the pod.
     """
 
     __slots__ = (

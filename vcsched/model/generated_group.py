@@ -1,4 +1,7 @@
-"""What a generated PodGroup takes from its pods, whether the controller or the scheduler makes it (spec 08 §1)."""
+"""The labels, annotations and topology that a generated PodGroup copies from its pods (spec 08 §1).
+
+A PodGroup is generated for pods that name none. The controller and the scheduler both do that, with these functions.
+"""
 
 from collections.abc import Mapping
 from typing import Final

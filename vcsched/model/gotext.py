@@ -1,4 +1,4 @@
-"""Values in annotations, labels and selectors, read by Go's rules as in Kubernetes.
+"""Parses booleans, integers and durations in annotations, labels and selectors. Like Kubernetes, it follows Go's rules.
 
 Each function returns None for a text that cannot be read, and the caller decides what that means. Spec 01 §2.5, §3.2.
 """

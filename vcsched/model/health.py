@@ -1,4 +1,7 @@
-"""The health of a node that is in service, and how it affects a pod. `policies.node_health` derives both."""
+"""A node's health, which covers faults and planned maintenance, and how failures and maintenance affect a pod.
+
+`policies.node_health` computes both.
+"""
 
 from math import inf
 from typing import Final, NamedTuple
@@ -26,7 +29,10 @@ class Health(NamedTuple):
     is_in_maintenance: bool = False
 
     def marks(self) -> dict[str, str]:
-        """Return the health states to show in a list of nodes, each with its cause or its times."""
+        """Return the states that a list of nodes shows for this node, such as "set aside" or "maintenance due".
+
+        Each state maps to its explanation: the node's fault, or the times of the maintenance.
+        """
         marks = {SET_ASIDE if self.is_set_aside else "tried last": self.fault} if self.fault else {}
         if self.maintenance is not None:
             marks[IN_MAINTENANCE if self.is_in_maintenance else "maintenance due"] = self.maintenance.words()
@@ -41,12 +47,13 @@ HEALTHY: Final = Health()
 
 
 class Exposure(NamedTuple):
-    """The part of a pod's shape that the rules on node health read.
+    """The facts about a pod that decide which nodes it avoids because of failures or maintenance. It is part of the
+    shape.
 
     - `failed_on`: the nodes on which earlier pods of the same owner have failed.
     - `barred_from`: the nodes in `failed_on` that keep rejecting the owner's pods.
-    - `runs_into`: the start of the latest maintenance that would interrupt the pod.
-    - `may_outlast`: the pod's run time is unknown, so a later maintenance may interrupt it too.
+    - `runs_into`: a unix time. A maintenance that starts at this time or earlier would interrupt the pod.
+    - `may_outlast`: the pod's run time is unknown, so a maintenance after `runs_into` may interrupt the pod too.
     """
 
     failed_on: frozenset[str] = frozenset()

@@ -1,8 +1,10 @@
 """A job: one PodGroup and its pods (spec 01 §3).
 
-A job exists as long as it has a pod or a PodGroup. It is scheduled only while it is *attached* to a queue. For that,
-the queue must exist, and the job must have a PodGroup or consist of pods that name none. A job with a `denial` is
-attached only so that its queue is charged. Only `cache.sums.accounting` changes counts and flags.
+A job exists as long as it has a pod or a PodGroup. It is scheduled only while it is *attached* to a queue. To be
+attached, the job needs its queue to exist. It also needs its PodGroup, unless its pods name no PodGroup.
+
+A job that may not use the queue that it names has a `denial`. Such a job is not scheduled, but is attached so that its
+started pods count against a queue. Only `cache.sums.accounting` changes a job's counts and flags.
 """
 
 from dataclasses import dataclass
@@ -27,20 +29,24 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.notes import Invalid, LastReport
 
 Contribution = tuple[tuple[int, int, float], ...]
-"""What a job adds to its queue's reserved sums (`cache.sums.contributions`), as entries (which sum, column, amount).
-All amounts are positive.
+"""What one job adds to its queue's sums over jobs, such as the total minimum of the admitted jobs.
+
+Each entry is (index of the sum, resource column, positive amount). `cache.sums.contributions` defines the sums.
 """
 
 
 @dataclass(frozen=True, slots=True)
 class Deferral:
-    """A decision that a job postpones evicting other pods. All times are unix times.
+    """Records that a pending job postpones evicting other pods, for example until a victim's minimum run time is over.
+
+    All times are unix times.
 
     - `at`: when the decision was made.
-    - `until`: when the job tries again.
+    - `until`: when the job tries to evict again.
+    - `note`: the explanation for users.
     - `latest`: the time beyond which the job will not wait.
-    - `spares`: how much of the victims' work the wait saves, measured as in `Loss`. It is set only for a job within its
-      queue's share.
+    - `spares`: the work that the victims would lose if they were evicted now, in the unit of `Loss.work`. It is set
+      only if the job is within its queue's own share.
     """
 
     at: float
@@ -56,7 +62,8 @@ class Deferral:
     def holds(self, now: float) -> bool:
         """Return whether the deferral still applies.
 
-        A deferral expires after a minute unless it is renewed. The victim search checks it twice a minute.
+        A deferral expires a minute after it was made, even before `until`. While the job has to wait, the victim search
+        renews the deferral twice a minute.
         """
         return now < min(self.until, self.at + 60)
 
@@ -220,7 +227,9 @@ class Job:
         self.conditions_sent: tuple[PodGroupCondition, ...] = ()  # ours; of earlier writes on their way, too
 
     def forget_sent(self) -> None:
-        """Forget the last status write; the PodGroup's own status counts again."""
+        """Forget the status that was last sent to the API server. From now on, the status in the PodGroup object
+        counts.
+        """
         self.status_write, self.status_sent, self.conditions_sent = 0, None, ()
 
     @property
@@ -276,10 +285,10 @@ class Job:
         return readiness.counted(self.counts) >= self.min_available
 
     def has_started(self) -> bool:
-        """Return whether the job's minimum number of pods have nodes.
+        """Return whether at least the job's minimum number of pods have nodes or have succeeded.
 
-        Use this to ask whether the pods run. `is_ready` differs: it also counts pending best-effort pods, which is
-        right only while placing the gang.
+        Use this method to ask whether the job runs. `is_ready` also counts pending best-effort pods, so it is right
+        only for deciding whether a placement of the gang may be committed.
         """
         return readiness.ready(self.counts) >= self.min_available
 
@@ -288,7 +297,10 @@ class Job:
         return len(self.pending) == len(self.tasks)
 
     def is_waiting(self) -> bool:
-        """Return whether the job has not ended, and has pods without a node or too few pods."""
+        """Return whether the job waits to be scheduled: it has pending pods, or is below its minimum.
+
+        Return False for a completed job.
+        """
         return (bool(self.pending) or not self.is_ready()) and self.phase != "Completed"
 
     def is_pipelined(self) -> bool:
@@ -301,29 +313,34 @@ class Job:
         return not (self.role_minimum or self.policies) or (self.roles_ready() and self.groups_reach("is_ready"))
 
     def note_if_whole(self) -> None:
-        """Record in `whole_with` that the gang has reached its minimum, if the API server shows enough pods on
-        nodes.
+        """If the gang has its minimum on nodes, record that minimum in `whole_with`.
+
+        Only pods that the API server shows as bound, running or succeeded count.
         """
         least = max(1, self.min_available)  # 0 where the PodGroup is still to come
         if least > self.whole_with and readiness.shown(self.counts) >= least:
             self.whole_with = least
 
     def precedence(self) -> float:
-        """Return the priority up to which other jobs must wait for this gang while it is partially bound.
+        """Return the priority with which this gang is ordered while it is partially bound.
 
-        Normally this is the gang's own priority. It is infinity if the gang awaits a later stage, because that stage
-        takes only resources that were held for it.
+        Only jobs with a higher priority are placed before the gang. Normally the result is the gang's own priority. It
+        is infinity if the gang awaits the pods of a later stage. These pods take only resources that were already held
+        for them, so placing them first costs other jobs nothing.
         """
         return inf if self.partially_bound and self.awaits_stage else float(self.priority)
 
     def missing_pods(self) -> int:
-        """Return how many more pods have to be placed or pipelined for `min_available`."""
+        """Return how many more pods must be placed or pipelined for the job to reach `min_available`.
+
+        The result is negative if the job is above its minimum.
+        """
         return self.min_available - readiness.counted(self.counts) - readiness.waiting(self.counts)
 
     def is_partial_gang(self) -> bool:
-        """Return whether the gang is incomplete although it holds resources or is recovering from the loss of its pods.
+        """Return whether the gang holds resources, but is below its minimum of pods, of a role, or of sub-groups.
 
-        Incomplete means that the gang is below its minimum of pods, of a role, or of sub-groups.
+        A gang that restarts after a disruption (`is_recovering`) counts as holding resources, even if it has no pod.
         """
         return (readiness.holding(self.counts) > 0 or self.is_recovering) and not self.is_whole()
 
@@ -353,7 +370,7 @@ class Job:
         return self.role_minimum if self.roles_enforced else {}
 
     def roles_valid(self) -> bool:
-        """Return whether every role with a minimum has enough tasks that are or may become part of the gang."""
+        """Return whether each role has enough pods to reach its minimum. Failed and terminating pods do not count."""
         if not self.role_minimum or not self.roles_enforced:
             return True
         return all(
@@ -412,7 +429,8 @@ class Job:
     def groups_reach(self, test: str) -> bool:
         """Return whether each sub-group policy has at least `minSubGroups` sub-jobs that pass a test.
 
-        `test` is the name of a `SubJob` method, or "exists".
+        `test` is the name of the `SubJob` method that must return True, such as "is_ready". With "exists", every
+        sub-job that has pods passes.
         """
         if not self.policies:
             return True
@@ -429,7 +447,7 @@ class Job:
         return all(have[policy] >= minimum for policy, minimum in minimums.items())
 
     def forget_reasons(self) -> None:
-        """Forget why the job waited, because it is tried again."""
+        """Clear the recorded reasons why the job is pending. Call this before the job is tried again."""
         if self.fit_errors:
             self.fit_errors = {}
         self.refusal = None

@@ -1,4 +1,7 @@
-"""The name by which users know a job, which is that of the object that they made, and the name of its user."""
+"""Finds a job's user, and the name to show for the job.
+
+That name belongs to the object that the user created, such as a JobSet, and may differ from the PodGroup's name.
+"""
 
 from itertools import islice
 from typing import TYPE_CHECKING
@@ -19,7 +22,11 @@ LONGEST_USER = 253
 
 
 def kind_and_name(job: Job) -> tuple[str, str]:
-    """Return the kind and name of a job's workload, or of its PodGroup or only pod if that has no controller."""
+    """Return the kind and name under which users know a job.
+
+    That is normally the job's workload, such as a JobSet. For a job without a controller, it is the PodGroup or the
+    job's only pod.
+    """
     if job.derived is not None:
         return job.derived.kind, job.derived.name
     pod = next((task.pod for task in job.tasks.values()), None)
@@ -49,7 +56,11 @@ def called(job: Job) -> str:
 
 
 def user_of(job: Job) -> str:
-    """Return the user that a job names, or "". Annotations go before labels, as in the history."""
+    """Return the name of a job's user, or "" if the job names none.
+
+    The name is read from the annotations of the job's first pod and its PodGroup, and only then from labels. The
+    history uses the same order.
+    """
     metas = [task.pod.metadata for task in islice(job.tasks.values(), 1)]
     metas += [] if job.obj is None else [job.obj.metadata]
     places: list[Mapping[str, str]] = [meta.annotations for meta in metas]
@@ -59,5 +70,5 @@ def user_of(job: Job) -> str:
 
 
 def kind_of(owner: OwnerReference) -> str:
-    """Return the kind of an owner; Volcano's Job is a vcjob."""
+    """Return the kind of an owner for display. Volcano's `Job` is shown as "vcjob", to tell it from a batch/v1 Job."""
     return "vcjob" if owner.kind == "Job" and owner.api_version != "batch/v1" else owner.kind

@@ -51,8 +51,8 @@ class Lengths:
 
     - `estimates`: the `runningEstimate` of each vcjob, by `scoped_uid`.
     - `last_charge`: a callback that returns the resources that a finished pod has freed.
-    - `credit_changes`: a counter that grows when trust in a namespace is lost or regained, or when the time limit of a
-      running job changes.
+    - `credit_changes`: a counter that grows when a namespace's estimates stop or start being trusted, or when the time
+      limit of a running job changes.
     - `finished`: the jobs that the last call of `observe` found finished.
     """
 
@@ -126,13 +126,19 @@ class Lengths:
         return list(self._seen)
 
     def regular_s(self, form: Form) -> float | None:
-        """Return `learned_s` if the recent run times of this form are nearly equal, otherwise None."""
+        """Return the longest recent run time of pods of this form, provided that all recent run times are nearly equal.
+
+        Return None if they vary more, or if fewer than `ENOUGH` are recorded.
+        """
         longest = self.learned_s(form)
         return longest if longest is not None and min(self._alike[form]) >= longest * (1 - TOLERATED) else None
 
     def known_s(self, task: Task, *, learned: bool) -> float | None:
-        """Return a pod's run time in seconds, or None if it is unknown. With `learned`, the run times of pods of the
-        same form count as known."""
+        """Return a pod's declared run time in seconds, or None if it declares none.
+
+        With `learned`, a pod that declares none gets the longest recent run time of pods of the same form
+        (`learned_s`).
+        """
         said = self.declared_s(task)
         return self.learned_s(task.form) if said is None and learned else said
 
@@ -142,8 +148,11 @@ class Lengths:
         return max(alike) if len(alike) >= ENOUGH else None
 
     def known_end(self, task: Task, now: float, *, learned: bool) -> float | None:
-        """Return the unix time at which a running pod, or one that starts now, ends; None if that is unknown. A pod
-        that is being stopped at its time limit ends with its grace period."""
+        """Return the unix time at which a pod ends according to `known_s`, or None if its run time is unknown.
+
+        A pod that has not started is assumed to start `now`. If the pod is already past its time limit or deadline, its
+        termination grace period is added.
+        """
         length = self.known_s(task, learned=learned)
         if length is None:
             return None
@@ -159,7 +168,10 @@ class Lengths:
         return {task: end for task in tasks if (end := self.known_end(task, now, learned=learned)) is not None}
 
     def declaring(self, tasks: Collection[Task]) -> Collection[Task]:
-        """Return the pods that may declare a run time. Most pods do not, and this check is faster than `declared_s`."""
+        """Return the `tasks` that may have a declared run time.
+
+        Most pods have none. This quick check rules them out without calling the slower `declared_s` for each.
+        """
         if self._estimates:
             return tasks
         return [
@@ -175,8 +187,8 @@ class Lengths:
         """Return the expected end of each pod of one node as a unix time; infinity for a pod that never ends.
 
         If a pod's end is unknown or has passed, `left_s` estimates it from the recorded run times. The estimates are
-        chosen so that, with a probability of one half, all pods of the node end in time. A node with one pod is
-        therefore expected to be free sooner than a node with eight.
+        chosen so that there is an even chance that all pods of the node have ended by their estimated times. So the
+        more pods a node has, the later is the estimate for each pod.
         """
         endless, known = [never_ends(task) for task in tasks], self.known_ends(tasks, now, learned=learned)
         chance, ends = 0.5 ** (1 / max(1, endless.count(False))), []
@@ -189,10 +201,10 @@ class Lengths:
         return ends
 
     def last_guessed_end(self, tasks: Collection[Task], now: float, *, learned: bool) -> float:
-        """Estimate when the last of the `tasks` without a known end will have ended. Return a unix time.
+        """Estimate the unix time by which all `tasks` whose end is unknown will have ended.
 
-        The estimate holds with a probability of about one half. The pods of one job are assumed to end together. At
-        most `GUESSED_JOBS` jobs enter the probability.
+        There is about an even chance that they all end by then. The pods of one job are assumed to end together. So the
+        estimate grows with the number of jobs, up to `GUESSED_JOBS` of them.
         """
         known = self.known_ends(tasks, now, learned=learned)
         guessed = [task for task in tasks if task.status != RELEASING and known.get(task, now) <= now]
@@ -202,11 +214,10 @@ class Lengths:
         return now + max([self.left_s(task, now, chance) for task in guessed])
 
     def left_s(self, task: Task, now: float, chance: float) -> float:
-        """Estimate how many more seconds a pod of unknown run time runs. The pod ends by then with the probability
-        `chance`.
+        """Estimate the seconds within which a pod of unknown run time will end, with the probability `chance`.
 
-        The estimate comes from the recorded jobs that ran longer than the pod has so far. If there are none, the pod is
-        assumed to have an even chance of running as long again.
+        The estimate comes from the recorded run times that are longer than the pod has run so far. If there are none,
+        the pod is assumed to have an even chance of running for as long again as it has run.
         """
         started = _started(task)
         ran_s = now - started if started is not None else 0.0
@@ -217,8 +228,10 @@ class Lengths:
         return max(ran_s, AT_LEAST_S) * chance / (1 - chance)
 
     def declared_s(self, task: Task) -> float | None:
-        """Return a pod's declared run time in seconds, or None. An estimate counts only while its namespace is trusted
-        to estimate well.
+        """Return a pod's declared run time in seconds, or None if it has none.
+
+        That is the shortest of its `activeDeadlineSeconds`, its queue's time limit and its estimate. The estimate is
+        ignored if a pod of the same namespace has recently exceeded its estimate.
         """
         deadline = task.pod.spec.active_deadline_seconds
         estimate = None if task.namespace in self._no_credit else self.estimate_s(task)
@@ -255,10 +268,11 @@ def never_ends(task: Task) -> bool:
 
 
 def likely_ends(task: Task, waiting: Job, now: float) -> bool:
-    """Return whether a pod will probably end, so that the job `waiting` can count on the quota or cap that it frees.
+    """Return whether a running pod will probably end, so that the job `waiting` can count on what the pod frees.
 
-    A pod that never ends does not qualify. Nor does a pod that is older than both `LASTING_S` and half the age of
-    `waiting`.
+    This is asked about pods that use a ResourceQuota or a user's cap which the job needs. Return False for a pod that
+    `never_ends`. Also return False for a very old pod: one that is older than `LASTING_S`, and older than half the time
+    that the job has waited.
     """
     return task.created > now - max(LASTING_S, (now - waiting.created) / 2) and not never_ends(task)
 

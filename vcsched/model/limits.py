@@ -1,7 +1,7 @@
-"""Limits on the lists of a pod and of a PodGroup (docs/reference/limits.md).
+"""Limits on the length of the lists in a pod or a PodGroup, such as its tolerations (docs/reference/limits.md).
 
-The API server bounds only the size of a whole object, and a session's cost grows with each constraint, key and role. An
-object beyond a limit is refused with a reason before anything is computed from it.
+The API server limits only the size of a whole object. But each constraint, label key and role makes a session slower.
+So an object that exceeds a limit is refused with a reason, before anything is computed from it.
 """
 
 from msgspec.structs import replace
@@ -35,7 +35,7 @@ Size = tuple[str, int, int]
 
 
 def pod_excess(pod: Pod) -> str:
-    """Return which list of a pod is too long, or ""."""
+    """Return a message that names a list in the pod that is longer than its limit; "" if there is none."""
     meta, spec = pod.metadata, pod.spec
     ports = 0
     for container in spec.containers + spec.init_containers:
@@ -63,7 +63,7 @@ def without_constraints(pod: Pod) -> Pod:
 
 
 def group_excess(group: PodGroup) -> str:
-    """Return which list of a PodGroup is too long, or ""."""
+    """Return a message that names a list in the PodGroup that is longer than its limit; "" if there is none."""
     spec = group.spec
     excess = _excess("spec.minTaskMember", len(spec.min_task_member), ROLES)
     if excess or not spec.sub_group_policy:

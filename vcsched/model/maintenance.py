@@ -13,7 +13,10 @@ _YEARS: Final = range(1971, 9999)  # those that every time zone can show
 
 
 class Window(NamedTuple):
-    """The unix times between which a node is down. Without an end it lasts until the annotation is removed."""
+    """A node's maintenance window, as unix times.
+
+    If `end` is infinity, the maintenance lasts until its annotation is removed from the node.
+    """
 
     start: float
     end: float = inf

@@ -1,8 +1,8 @@
-"""Which texts Kubernetes accepts as keys of labels, taints and resources.
+"""Checks whether a text is a *qualified name*, the syntax of Kubernetes for label keys, taint keys and resource names.
 
 A qualified name is an optional DNS domain and a slash, then up to 63 letters, digits, `-`, `_` and `.`, with a letter
-or digit at both ends. The API server checks this in its own objects, but not in selectors inside custom resources.
-Spec 01 §1.3, spec 06 §2.9.
+or digit at both ends. The API server checks this in its own objects, but not in selectors inside custom resources. Spec
+01 §1.3, spec 06 §2.9.
 """
 
 import re

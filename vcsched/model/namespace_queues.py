@@ -1,6 +1,8 @@
-"""Which NamespaceQueues may be used: authorisation by the cluster Queue above them, and their limits (spec 12).
+"""Decides which NamespaceQueues may be used (spec 12).
 
-In the cluster state a NamespaceQueue is a queue named `<its namespace>/<name>`, which no cluster Queue can be.
+The cluster Queue above a NamespaceQueue must allow the NamespaceQueue's namespace. The capability, guarantee and
+deserved amounts of a NamespaceQueue must also fit within those of its ancestors. In the cluster state, a NamespaceQueue
+is a queue named `<namespace>/<name>`. The name of a cluster Queue cannot have a slash, so the names never collide.
 """
 
 from collections.abc import Mapping
@@ -34,9 +36,10 @@ class Verdict(NamedTuple):
 
 
 def queue_name(reference: str, namespace: str) -> str:
-    """Return the name of the queue that a job in `namespace` means by `reference`.
+    """Convert the queue `reference` of a job in `namespace` to the queue's name in the cluster state.
 
-    The result is never a NamespaceQueue of another namespace.
+    For example, `namespace/gpus` becomes `<the job's namespace>/gpus`. A name without a slash means a cluster Queue,
+    and is returned unchanged. The result is never a NamespaceQueue of another namespace.
     """
     if "/" not in reference or reference.startswith(f"{namespace}/"):
         return reference
@@ -113,8 +116,11 @@ def _authorized(
 
 
 def _excess(spec: QueueSpec, parent: str, above: list[QueueSpec], promised: dict[tuple[str, str, str], float]) -> str:
-    """Return a message if an amount in `spec` exceeds what the queues above allow. Otherwise add the spec's guarantee
-    and deserved amounts to `promised`, and return "".
+    """Return a message if a NamespaceQueue's `spec` asks for more than its ancestors allow; otherwise "".
+
+    `above` has the specs of the ancestors, nearest first. `promised` has the guarantee and deserved amounts that each
+    parent has already given to its children, by (parent, field, resource). If the spec fits, its amounts are added to
+    `promised`.
     """
     try:
         capability = resources.amounts(spec.capability)

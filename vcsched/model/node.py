@@ -33,8 +33,10 @@ class Node:
 
 
 def name_of(node: Node) -> str:
-    """Return a node's name. Attribute columns are cached per reader function, so all callers should use this
-    function.
+    """Return a node's name.
+
+    Pass this function, and not an equivalent lambda, to `attribute` to get a column of all node names. Such columns are
+    cached by function, so all callers then share one column.
     """
     return node.name
 

@@ -1,11 +1,12 @@
 """Keeps an error in the bookkeeping of one job, queue or node from stopping the scheduler.
 
-Every loop that does something for each such object wraps its body in `ObjectFaults.isolate`. An exception then stops
-the object, because the failed step may have been the one that would hold a pod back:
+Every loop over jobs, queues or nodes wraps its body in `ObjectFaults.isolate`. If the body raises an exception, the
+loop goes on, but that object is *stopped*. Merely skipping the step would be unsafe, because the step may have been the
+one that would hold a pod back. Being stopped means:
 
-- a job gets `Job.fault`, with which none of its pods starts;
-- a queue stops its waiting jobs, and those of the queues below it;
-- a node is set aside, as if it had a bad condition.
+- for a job: `Job.fault` is set, and none of the job's pods starts;
+- for a queue: its waiting jobs are stopped, as are those of the queues below it;
+- for a node: it is set aside, as if it had a bad condition.
 
 Running pods are left alone. The scheduler reports the fault, and tries the object again after `RETRY_S`.
 """
@@ -38,7 +39,7 @@ class PluginError(ValueError):
 
 
 class QueueError(Exception):
-    """The error recorded on a job because an error has stopped its queue."""
+    """The error that is recorded on a waiting job when the job's queue, or a queue above it, is stopped by an error."""
 
 
 class ObjectFaults:
@@ -47,7 +48,7 @@ class ObjectFaults:
     - `new`: the errors that are not reported yet.
     - `retry_at`: for each reported object, the monotonic time of its next attempt.
     - `stopped`: the stopped queues and nodes, each with the type of its error. The error's message is left out, because
-      it may name any team's objects.
+      all users see this text, and the message may name another team's objects.
     - `on_trial`: the queues and nodes that this session tries again. They stay stopped until the session has ended
       without another error for them.
     """
@@ -67,7 +68,10 @@ class ObjectFaults:
         return Isolation(self, subject)
 
     def isolate_pod(self, task: Task) -> Isolation:
-        """Return `isolate` for a pod's job or, for a pod of another scheduler, its node."""
+        """Return a context manager that catches an exception and stops the pod's job because of it.
+
+        A pod of another scheduler has no job, so its node is stopped instead.
+        """
         return Isolation(self, task.node if task.job is None else task.job)
 
     def select(self, jobs: Iterable[Job], test: Callable[[Job], object]) -> list[Job]:

@@ -47,7 +47,10 @@ def job_key(pod: Pod) -> str:
 
 
 def stop_reason(pod: Pod) -> str:
-    """Return the reason for which a rule of the pod's queue stops the pod, or "" if none does."""
+    """Return why a rule of the pod's queue, such as a time limit, is stopping the pod; "" if no rule is.
+
+    The result is the reason of the pod's condition `STOPPED`.
+    """
     for each in pod.status.conditions:
         if each.type == STOPPED and each.status == "True":
             return each.reason
@@ -78,8 +81,9 @@ def bare_group_minimum(pod: Pod) -> int:
 
 
 def bare_group_flaw(pod: Pod) -> str:
-    """Return why the gang size annotation of a pod without a PodGroup is invalid, or "". The user wants a gang, so a
-    typing error must not let the pods start one by one.
+    """Return why the gang size annotation of a pod without a PodGroup is invalid, or "".
+
+    Such a pod must be held back. Its user wants a gang, so a typing error must not let the pods start one by one.
     """
     text = pod.metadata.annotations.get(GROUP_MIN_MEMBER)
     if not text or not _controller(pod):
@@ -134,8 +138,9 @@ def group_preemptable(meta: ObjectMeta) -> bool:
 
 
 def is_gang_victim(group: Object | None) -> bool:
-    """Return whether the gang actions may evict pods of a PodGroup, according to its `preemptable` annotation or label.
-    The default is True.
+    """Return whether the actions that evict whole gangs may evict the pods of a PodGroup.
+
+    The PodGroup's `preemptable` annotation decides, or else its label. The default is True.
     """
     return group is None or _preemptable(group.metadata, True)
 
@@ -180,7 +185,9 @@ def makes_way(pod: Pod) -> bool:
 
 
 def is_released(pod: Pod) -> bool:
-    """Return whether the pod is evicted because its own gang is below its minimum."""
+    """Return whether the pod is being evicted in a release: its gang is broken, and gives its nodes up for other
+    jobs.
+    """
     return any(each.type == EVICTED_FOR and each.reason == RELEASE for each in pod.status.conditions)
 
 
@@ -193,8 +200,9 @@ def is_counted_success(pod: Pod) -> bool:
 
 
 def was_stopped(pod: Pod) -> bool:
-    """Return whether a pod was deleted while it ran. Return False if the pod's Job still counts the pod as a
-    success.
+    """Return whether a pod was deleted while it ran.
+
+    Return False if the pod has succeeded and its Job still counts it as a success (`is_counted_success`).
     """
     return pod.metadata.deletion_timestamp is not None and was_interrupted(pod) and not is_counted_success(pod)
 
@@ -211,7 +219,9 @@ def ends_in_s(pod: Pod, now: float) -> float:
 
 
 def group_waiting_time_s(meta: ObjectMeta) -> float | None:
-    """Return how long a PodGroup may wait, in seconds; None if there is no readable value above 0."""
+    """Return how many seconds a PodGroup may wait according to its SLA annotation; None without a valid value above
+    0.
+    """
     for key in (SLA_WAITING_TIME, SLA_WAITING_TIME_SHORT):
         text = meta.annotations.get(key)
         seconds = parse_duration(text) if text else None

@@ -1,6 +1,6 @@
-"""The protections from eviction that never expire, and the pods that they cover.
+"""Which pods are permanently protected from eviction, by an annotation or a system priority class.
 
-The minimum run time, which does expire, is in the module `work`.
+The minimum run time, which protects a pod only for a while, is in the module `work`.
 """
 
 from collections import Counter
@@ -23,7 +23,8 @@ SYSTEM_CLASSES: Final = frozenset({"system-cluster-critical", "system-node-criti
 def stated_protection(task: Task, *, by_group: bool) -> str:
     """Return the annotation or priority class that protects a pod from eviction, or "".
 
-    With `by_group`, the annotation on the pod's PodGroup counts too. The gang actions use that rule.
+    With `by_group`, the `preemptable` annotation of the pod's PodGroup counts too. The actions that evict whole gangs
+    pass True.
     """
     if not task.preemptable or (by_group and task.job is not None and not is_gang_victim(task.job.obj)):
         return f'{PREEMPTABLE}: "false"'
@@ -34,8 +35,10 @@ def stated_protection(task: Task, *, by_group: bool) -> str:
 def is_reclaimable(task: Task) -> bool:
     """Return whether reclaim may consider a pod as a victim.
 
-    The pod must be preemptable, or must have lost its protection (`Task.is_exposed`). It also must not be protected by
-    its queue's own share (`Task.is_sheltered`).
+    Normally that is so if the pod is preemptable. There are two exceptions:
+
+    - A protected pod may be reclaimed if it is beyond its queue's own share (`Task.is_exposed`).
+    - A notebook within its queue's own share is never reclaimed (`Task.is_sheltered`).
     """
     return (task.preemptable or task.is_exposed) and not task.is_sheltered
 
@@ -43,7 +46,8 @@ def is_reclaimable(task: Task) -> bool:
 def is_waived(victim: Task, evictor: Job | None) -> bool:
     """Return whether the job `evictor` may ignore a victim's protection from eviction.
 
-    That is allowed if the victim is exposed (`Task.is_exposed`), and is in another queue than `evictor`.
+    That is allowed if the two are in different queues, and the victim is beyond the own share of its queue
+    (`Task.is_exposed`).
     """
     return (
         victim.is_exposed and evictor is not None and victim.job is not None and evictor.queue is not victim.job.queue
@@ -51,14 +55,15 @@ def is_waived(victim: Task, evictor: Job | None) -> bool:
 
 
 def protected_units(job: Job, protects: Callable[[Task], object], pending: Sequence[Task] = ()) -> list[list[Task]]:
-    """Return the pods of a job that are protected from eviction, grouped into units that are protected together.
+    """Return a job's pods that are protected from eviction, in groups that must be protected as a whole.
 
-    The job's placed pods and the `pending` pods are considered. A gang cannot lose part of its minimum, so one
-    protected pod protects the whole minimum. The minimum is the first unit. Each further protected pod is a unit of its
-    own.
+    The job's placed pods and the `pending` pods are considered, and `protects(task)` says whether one is protected. A
+    gang cannot run if any pod of its minimum is evicted, so a single protected pod protects the whole minimum. The
+    first group is that minimum. Each further protected pod is a group of its own. The result is empty if no pod is
+    protected.
 
-    Pods on the nodes with the most protected pods come first. So if a queue's share covers only some units, the
-    uncovered pods tend to free whole nodes.
+    Pods on the nodes with the most protected pods come first. A queue's share may be enough to protect only the first
+    groups. With this order, evicting the remaining groups tends to free whole nodes.
     """
     placed = [task for task in job.tasks.values() if task.status in HOLDING]
     protected = {task for task in (*placed, *pending) if protects(task)}

@@ -49,7 +49,7 @@ class Queue:
         self.replace(obj)
 
     def replace(self, obj: QueueObject) -> None:
-        """Take a newer version of the API object."""
+        """Store a newer version of the queue's API object, and update the attributes that are read from it."""
         self.obj = obj
         self.uid = obj.metadata.uid
         self.priority = obj.spec.priority
@@ -62,8 +62,9 @@ class Queue:
         return self.obj.spec.weight
 
     def is_open(self, stateless_is_closed: bool) -> bool:
-        """Return whether the queue admits jobs. A queue without a state counts as open, unless `stateless_is_closed`
-        selects Volcano's rule.
+        """Return whether the queue admits jobs.
+
+        A queue without `status.state` counts as open. With `stateless_is_closed` it counts as closed, as in Volcano.
         """
         return self._state == OPEN or (not self._state and not stateless_is_closed)
 
@@ -73,7 +74,11 @@ class Queue:
 
 
 def lineage(queue: Queue | None, queues: Mapping[str, Queue], default_parent: str = ROOT) -> list[Queue]:
-    """Return a queue and its ancestors, nearest first. The list ends at the root, a missing parent or a loop."""
+    """Return a queue and its ancestors, nearest first.
+
+    The list ends at the root, at a missing parent, or where the parents form a cycle. A queue without `spec.parent`
+    counts as a child of `default_parent`.
+    """
     found: dict[Queue, None] = {}
     while queue is not None and queue not in found:
         found[queue] = None
@@ -82,18 +87,19 @@ def lineage(queue: Queue | None, queues: Mapping[str, Queue], default_parent: st
 
 
 def with_named_parents(queue: Queue | None, queues: Mapping[str, Queue]) -> list[Queue]:
-    """Return a queue and the ancestors from which it inherits annotations.
+    """Return a queue and the ancestors from which it inherits annotations, nearest first.
 
-    The root queue is included only if one of these queues names the root in `spec.parent`.
+    Unlike `lineage`, this function does not treat a queue without `spec.parent` as a child of the root. So the root is
+    included only if a `spec.parent` names it.
     """
     return lineage(queue, queues, "")
 
 
 class Queues:
-    """The union of several collections of queues. `rows` is a bit set of the queues' rows.
+    """The union of several collections of queues, without copying them. `rows` has a bit for the row of each queue.
 
-    Hundreds of queues may have waiting jobs while a session tries only a few queues. The bit set finds these few
-    without visiting each queue.
+    The bit set makes it cheap to intersect the union with another set of queues. That matters when hundreds of queues
+    have waiting jobs, but a session tries only a few of them.
     """
 
     __slots__ = ("_parts", "rows")

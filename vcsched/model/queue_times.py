@@ -1,7 +1,7 @@
-"""The time limits and idle times that a Queue states in annotations, or inherits from its parents.
+"""The time limits for jobs, and the timeouts for idle GPUs, that a Queue states in annotations or inherits.
 
-For the maximum run time, the lowest value counts, so a child can only lower it. For each other setting, the nearest
-queue that states a value decides. The value `0` turns an inherited setting off.
+For the maximum run time, the lowest value among the queue and its ancestors counts, so a child can only lower it. For
+each other setting, the nearest queue that states a value decides, and the value `0` turns an inherited setting off.
 """
 
 from collections.abc import Mapping, Sequence
@@ -15,8 +15,12 @@ KEYS: Final = (DEFAULT_TIME_LIMIT, MAX_TIME_LIMIT, IDLE_WARN_AFTER, IDLE_END_AFT
 
 
 class QueueTimes(NamedTuple):
-    """The time limits and idle times of a queue, in seconds; infinity for a setting that is off. `default_s` is at most
-    `max_s`.
+    """A queue's time settings, in seconds. A setting that is off is infinity.
+
+    - `default_s`: the time limit of a job that states none. It is at most `max_s`.
+    - `max_s`: the longest time limit that a job may have.
+    - `idle_warn_s`, `idle_end_s`: how long a job's GPUs may be idle before the job gets a warning, and before it is
+      ended.
     """
 
     default_s: float = inf

@@ -1,6 +1,7 @@
-"""Counting rules of gangs: ready, waiting, valid, scheduled (spec 01 §3.5-3.6).
+"""Counts a gang's tasks for the checks against its minimum (spec 01 §3.5-3.6).
 
-All functions take `counts`: tasks per status, and in the last place the pending tasks whose request is empty.
+All functions take a list `counts`, which has the number of tasks in each status. Its last entry is the number of
+pending best-effort tasks.
 """
 
 from vcsched.model.status import (
@@ -34,9 +35,11 @@ def shown(counts: Counts) -> int:
 
 
 def counted(counts: Counts) -> int:
-    """Return the number of tasks that hold resources, have succeeded, or are pending without requests. The sum of
-    `ready` is repeated here for speed.
+    """Return the number of tasks that hold resources, have succeeded, or are pending best-effort tasks.
+
+    A placement of the gang may be committed once this number reaches the gang's minimum.
     """
+    # The sum of `ready` is repeated here for speed.
     return counts[BOUND] + counts[BINDING] + counts[RUNNING] + counts[ALLOCATED] + counts[SUCCEEDED] + counts[STATUSES]
 
 
@@ -51,7 +54,7 @@ def valid(counts: Counts) -> int:
 
 
 def scheduled(counts: Counts) -> int:
-    """Return the number of tasks that are or have been on a node and are not being deleted."""
+    """Return the number of tasks that are bound, running, succeeded or failed. Terminating tasks do not count."""
     return counts[RUNNING] + counts[BOUND] + counts[FAILED] + counts[SUCCEEDED]
 
 

@@ -11,12 +11,14 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.notes import Why
 
 BACK_OFF: Final = BackOff(300.0, 1800.0)
-"""The pauses after failed attempts that left no new nodes empty. Autoscalers do not repeat their refusal of a pod
-within five minutes.
+"""How long a job pauses after a failed attempt to get nodes, if the attempt did not keep new nodes empty.
+
+The first pause is five minutes, because an autoscaler does not report its refusal of a pod again within that time.
 """
 WASTE_PAUSE_S: Final = 900.0
-"""The pause after a failed attempt that kept new nodes empty. Each further attempt of that kind makes the pause eight
-times as long.
+"""How long a job pauses after a failed attempt during which new nodes were held for it and stayed empty.
+
+Each further attempt of that kind makes the pause eight times as long.
 """
 DAY_S: Final = 86_400.0
 
@@ -39,7 +41,10 @@ MOVES: Final[dict[Phase, tuple[tuple[Phase, ...], str]]] = {
     Phase.OVERDUE: ((Phase.ORDERED,), "the pool still grows after --node-wait"),
     Phase.PAUSED: ((Phase.IDLE, *_OPEN), "it lets go, or a pause lasts"),
 }
-"""For each phase, the phases from which a job enters it, and when. The manual's diagram is drawn from this."""
+"""The allowed changes of `ScaleUp.phase`, as {new phase: (the phases that may precede it, the cause in words)}.
+
+The manual's diagram is drawn from this table.
+"""
 
 
 def pause_end(steady: float, failures: int, wasteful: int) -> float:
@@ -47,8 +52,9 @@ def pause_end(steady: float, failures: int, wasteful: int) -> float:
 
     `failures` counts the job's failed attempts. `wasteful` counts the attempts among them that kept new nodes empty.
 
-    Long pauses of all jobs end together, on a multiple of half an hour. Each attempt restarts the Cluster Autoscaler's
-    idle timers, so jobs that asked one after another would keep empty nodes alive for ever.
+    A long pause is rounded so that it ends on a multiple of half an hour, which makes all paused jobs ask at the same
+    time. The reason is that each attempt restarts the timers after which the Cluster Autoscaler removes empty nodes. If
+    jobs asked one after another, empty nodes would never be removed.
     """
     round_s = BACK_OFF.most_s
     pause_s = min(DAY_S, max(BACK_OFF.pause("", 0.0, failures).until, WASTE_PAUSE_S * 8.0 ** (min(wasteful, 4) - 1)))
@@ -124,8 +130,10 @@ class ScaleUp:
 
     @property
     def has_turn(self) -> bool:
-        """Whether the job may start its first attempt: the queue capabilities allow it, and it has not started or
-        failed.
+        """Whether the job is cleared to ask the autoscaler for the nodes to start on.
+
+        That is so if the queue capabilities allow some of its pods to ask, the job has not started, and none of its
+        attempts has failed.
         """
         return bool(self.granted) and not (self.has_started or self.cause)
 
@@ -138,7 +146,7 @@ class ScaleUp:
         return self.is_unhelped or (bool(self.cause) and not self.awaits)
 
     def enter(self, phase: Phase) -> bool:
-        """Change the phase if `MOVES` allows it, and return whether it does."""
+        """Change to `phase` if `MOVES` allows that from the present phase. Return whether the change was allowed."""
         if self.phase not in MOVES[phase][0]:
             return False
         self.phase = phase
@@ -152,7 +160,7 @@ class ScaleUp:
         return True
 
     def fail(self, cause: str, steady: float) -> None:
-        """End the attempt as failed, which releases its nodes, and start a pause."""
+        """End the attempt to get nodes as failed, and start a pause. Nodes are no longer held for the job."""
         self.enter(Phase.PAUSED)
         self.cause, self.failures = cause, self.failures + 1
         self.due = self.paused_until = pause_end(steady, self.failures, len(self.wasteful))
@@ -162,6 +170,9 @@ class ScaleUp:
         self.paused_until, self.due = min(at, self.paused_until), min(at, self.due)
 
     def forget(self) -> None:
-        """Clear all failures, because their cause may be gone. The job then asks for nodes like a new job."""
+        """Forget the job's failed attempts, so that it asks for nodes like a new job.
+
+        Call this when the cause of the failures may be gone.
+        """
         self.cause, self.failures, self.wasteful, self.sizes, self.headroom = "", 0, set(), {}, None
         self.end_pause()

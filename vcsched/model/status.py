@@ -1,7 +1,7 @@
 """Task statuses and the answers that filters give (spec 01 §2.6, §10).
 
-Statuses are small integers, so that they index lists of counts; `DUMP_CODE` has the numbers of Volcano's dump. A `Fit`
-says why one task does not fit one node.
+Statuses are small integers, so that they can index a list of counts. `DUMP_CODE` maps each status to the number that
+Volcano's cache dump has for it. A `Fit` says why one task does not fit one node.
 """
 
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -60,7 +60,8 @@ SKIP: Final = 5
 class Fit(NamedTuple):
     """One reason why a task does not fit a node; a filter returns `None` if the task fits.
 
-    With `stands`, the answer is valid until the pod itself changes, so the filter is not called again before that.
+    Set `stands` if the refusal stays valid until the pod itself changes. The filter is then not called again for the
+    pod until that happens.
     """
 
     code: int

@@ -1,6 +1,7 @@
 """Which sub-group of its job a pod belongs to (spec 01 §4).
 
-The first policy whose selector and keys fit decides; a pod that fits none is in the default sub-job.
+The first entry of the PodGroup's `subGroupPolicy` that matches the pod decides. A pod that matches no entry is in the
+job's default sub-job.
 """
 
 from collections.abc import Mapping
@@ -17,8 +18,10 @@ _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 
 
 def assignment(job_key: str, policies: tuple[SubGroupPolicy, ...], labels: Mapping[str, str]) -> tuple[str, str, int]:
-    """Return the sub-group of a pod with these labels, as (policy name, sub-job key, match index). The default sub-job
-    is ("", job key, 0).
+    """Return the sub-group of a pod with these labels, as (policy name, sub-job key, match index).
+
+    The match index is the pod's value for the policy's first `matchLabelKeys` entry, or 0 if that is not a number. For
+    a pod that matches no policy, return the default sub-job: ("", `job_key`, 0).
     """
     for policy in policies:
         values = _match(policy, labels)

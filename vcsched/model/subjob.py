@@ -1,7 +1,7 @@
 """A sub-job: a sub-group of a job's tasks with a minimum of its own (spec 01 §4).
 
-A job without `subGroupPolicy` has one, the default one, whose key is the job's key and whose minimum is
-the job's. Tasks that match no policy belong to the default sub-job too.
+A job without `subGroupPolicy` has a single sub-job, the *default* sub-job, which has the job's key and the job's
+minimum. In other jobs, the tasks that match no policy belong to the default sub-job.
 """
 
 from typing import TYPE_CHECKING
@@ -64,8 +64,8 @@ class SubJob:
     def _counted(self) -> int:
         """Return how many pods count towards the sub-group's minimum.
 
-        Succeeded pods that were deleted before a scheduler restart have no known sub-group. They are assumed to belong
-        to this sub-group, as far as it lacks pods.
+        After a scheduler restart, succeeded pods that were deleted are known only as a number, without their
+        sub-groups. If this sub-group has fewer pods than its minimum, the missing pods are assumed to be among them.
         """
         counted, restored = readiness.counted(self.counts), self.job.restored
         if restored and self.policy:

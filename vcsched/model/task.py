@@ -1,6 +1,7 @@
 """A task: one pod as the scheduler sees it (spec 01 §2).
 
-Status, node and flags are changed by `cache.sums.accounting` only, because every sum depends on them.
+Only `cache.sums.accounting` may change a task's status, node and flags, because it must update the sums that depend on
+them.
 """
 
 from dataclasses import dataclass
@@ -40,8 +41,8 @@ class Request:
       types are included.
     - `by_name`: the values by resource name, without GPU types, so that each GPU counts once.
     - `best_effort`: true if only `pods` is requested.
-    - `most`: the upper bounds, if the devices that a pending pod takes depend on its node. The other values are then
-      lower bounds.
+    - `most`: set only if the amounts that a pending pod takes depend on the devices that it gets. It then has the upper
+      bounds, and this request has the lower bounds.
     """
 
     items: tuple[tuple[int, float], ...]
@@ -59,11 +60,14 @@ class Request:
         return self.by_name.get(name, 0.0)
 
     def with_type_names(self) -> dict[str, float]:
-        """Return `by_name` with the GPU types, for a comparison with limits."""
+        """Return the amounts by resource name, including GPU types such as `nvidia.com/gpu:h100`.
+
+        Use the result to compare the request with limits. Do not sum it, because each GPU appears under several names.
+        """
         return self.by_name if self.types is None else self.by_name | self.types.amounts
 
     def without_types(self) -> Request:
-        """Return the request as it is in a cluster of one GPU type."""
+        """Return the request without its amounts per GPU type."""
         return self if self.types is None else self.types.plain
 
     def as_pending(self) -> Request:
@@ -76,7 +80,7 @@ class Request:
 
 
 class RequestTypes:
-    """The GPU types of a request.
+    """The part of a `Request` that concerns GPU types.
 
     - `scope`: the columns of the GPU types that the pod can use.
     - `amounts`: what the pod is charged, by the resource name of each type.
@@ -234,7 +238,9 @@ class Task:
 
     @property
     def match(self) -> frozenset[int] | None:
-        """The affinity selectors that match the pod, like `shape.match`; None until the task has a shape."""
+        """The ids of the label selectors in use that match the pod (`shape.match`); None if the shape is missing or
+        outdated.
+        """
         return self.shape.match if self.match_version >= 0 else None
 
     def show(self, pod: Pod) -> None:

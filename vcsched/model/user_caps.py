@@ -11,7 +11,7 @@ from vcsched.model.amounts.gpu_types import is_gpu
 JOBS: Final = "running jobs"
 """The name of the resource column in which a cap counts jobs. No real resource has a space in its name."""
 ONE: Final = 1000.0
-"""One GPU or job, in the units of their columns."""
+"""The amount that stands for one GPU or one job in a resource column, which counts in thousandths."""
 GPUS_FORM: Final = f"whole numbers of GPUs, such as 8 or {NVIDIA_GPU}=8,{NVIDIA_GPU}:Tesla-T4=4"
 JOBS_FORM: Final = "a whole number from 1, such as 5"
 
@@ -47,12 +47,15 @@ def is_gpu_name(name: str) -> bool:
 
 
 def job_count(text: str) -> int | None:
-    """Return the number in a cap on jobs, or None if it is unreadable."""
+    """Parse the annotation value of a cap on a user's running jobs. Return None unless it is a whole number from 1."""
     return (int(text) or None) if _COUNT.fullmatch(text.strip()) else None
 
 
 def stated_caps(annotations: Mapping[str, str]) -> dict[str, float]:
-    """Return the readable caps of one Queue as amounts, by the name of their column."""
+    """Return the caps on each user that one Queue's annotations state, in thousandths, by resource name.
+
+    The cap on running jobs has the name `JOBS`. Invalid annotations are ignored.
+    """
     counts = (gpu_counts(annotations[MAX_GPUS_PER_USER]) if MAX_GPUS_PER_USER in annotations else None) or {}
     if MAX_JOBS_PER_USER in annotations and (jobs := job_count(annotations[MAX_JOBS_PER_USER])):
         counts[JOBS] = jobs

@@ -1,7 +1,7 @@
-"""The work that an eviction loses, and the minimum run time that protects a pod from it.
+"""Computes how much work a pod loses if it is evicted, and how long its minimum run time protects it from eviction.
 
-A pod loses what it has done since its start or its last checkpoint. Victims are compared in whole minutes, so that
-pods which have just started cost the same.
+A pod loses what it has done since its start or its last checkpoint. Victims are compared in whole minutes, so that all
+pods which have just started are equally cheap to evict.
 """
 
 from collections.abc import Iterable, Mapping
@@ -34,18 +34,21 @@ MINUTE_S: Final = 60.0
 TERMS: Final = frozenset(
     {MIN_RUNTIME, PROTECTION_LIMIT, LAST_CHECKPOINT, KEEP_BROKEN_GANG, SAFE_TO_FORCE_DELETE, WORK_KIND}
 )
-"""The annotations that say when a pod may be ended."""
+"""The annotations that affect when a pod may be evicted or force-deleted."""
 _SKEW_S: Final = 300.0  # how far the clock of a pod may be ahead
 
 
 def saved_at(task: Task) -> float:
-    """Return the unix time of a pod's start or its later checkpoint; infinity if it has not started."""
+    """Return the unix time since which a pod's work would be lost by an eviction.
+
+    That is the later of the pod's start and its last checkpoint. Return infinity if the pod has not started.
+    """
     started = task.pod.status.start_time
     return inf if started is None else max(started.timestamp(), _checkpoint(task))
 
 
 def minute_of(when: float) -> float:
-    """Return the number of the first minute that begins at or after a unix time, which may be infinite."""
+    """Convert a unix time to whole minutes since the epoch, rounding up. Infinity stays infinity."""
     return when if when == inf else -(-when // MINUTE_S)
 
 
@@ -59,8 +62,11 @@ def saved_minute(task: Task) -> float:
 
 
 def saved_together(tasks: Iterable[Task]) -> dict[Task, float]:
-    """Return `saved_at` for each of these pods. A gang saves its state together, so the latest checkpoint of its pods
-    counts for all of them."""
+    """Return, for each of these pods, the unix time since which its work would be lost by an eviction.
+
+    That is `saved_at`, with one difference. A gang saves its state together, so the latest checkpoint of any of its
+    pods in `tasks` counts for all of them.
+    """
     times = {task: saved_at(task) for task in tasks}
     latest: dict[str, float] = {}
     for task in times:
@@ -70,7 +76,10 @@ def saved_together(tasks: Iterable[Task]) -> dict[Task, float]:
 
 
 def dominant_share(request: Request, total: list[float], index: Mapping[str, int]) -> float:
-    """Return the largest fraction of the cluster that a request takes of any resource. `total` is by column."""
+    """Return the largest fraction of the cluster that a request takes of any resource.
+
+    `total` has the cluster's amounts by column, and `index` maps each resource name to its column.
+    """
     share = 0.0
     for name, amount in request.by_name.items():
         if name != PODS and total[index[name]] > 0:
@@ -96,7 +105,10 @@ def hours_text(gpu_hours: float, cpu_hours: float) -> str:
 
 
 def protection_limit_s(queue: Queue | None, queues: Mapping[str, Queue]) -> float:
-    """Return the shortest protection limit of a queue and its ancestors; infinity if they have none."""
+    """Return the longest minimum run time that a pod in this queue may have, in seconds.
+
+    That is the shortest protection limit that the queue or an ancestor states, or infinity if none does.
+    """
     limit = inf
     for each in with_named_parents(queue, queues):
         if (stated := _stated_s(each.obj.metadata.annotations, PROTECTION_LIMIT)) is not None:
@@ -105,7 +117,10 @@ def protection_limit_s(queue: Queue | None, queues: Mapping[str, Queue]) -> floa
 
 
 def min_runtime_s(task: Task, queues: Mapping[str, Queue]) -> float:
-    """Return the minimum run time of a pod, within the protection limit of its queue."""
+    """Return for how many seconds after its start a pod is protected from eviction.
+
+    That is the minimum run time that is stated for the pod, capped at its queue's protection limit.
+    """
     asked = _asked_runtime_s(task, queues)
     return min(asked, protection_limit_s(task.job.queue, queues)) if asked and task.job is not None else asked
 
@@ -145,7 +160,9 @@ def _asked_runtime_s(task: Task, queues: Mapping[str, Queue]) -> float:
 
 
 def has_other_terms(old: Mapping[str, str], new: Mapping[str, str]) -> bool:
-    """Return whether a change of a pod's annotations affects its eviction."""
+    """Return whether a pod's last checkpoint or its minimum run time differs between the annotations `old` and
+    `new`.
+    """
     return old.get(LAST_CHECKPOINT) != new.get(LAST_CHECKPOINT) or old.get(MIN_RUNTIME) != new.get(MIN_RUNTIME)
 
 

@@ -1,4 +1,6 @@
-"""The kind of work that a pod does, which decides whether anybody may wait for its end and what an eviction destroys.
+"""Classifies a pod's work as batch, service or interactive.
+
+The kind decides whether other jobs can expect the pod to end, and what is lost if the pod is evicted.
 
 | kind | the pod | example |
 |---|---|---|
@@ -6,7 +8,8 @@
 | `SERVICE` | serves, and is replaced | a Deployment |
 | `INTERACTIVE` | has a user's session, which nothing restores | a notebook |
 
-A controller of an `UNKNOWN` kind may run a training or a database, so each rule takes the cautious side for its pods.
+A pod whose controller vcsched does not know has the kind `UNKNOWN`. It could be part of a training job or of a
+database, so each rule assumes whichever is safer.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -56,7 +59,9 @@ def work_kind_of(meta: ObjectMeta, owners: Sequence[Workload] = ()) -> str:
 
 
 def is_session(labels: Mapping[str, str]) -> bool:
-    """Return whether a pod's labels are those of a server of JupyterHub, a Notebook or a DevWorkspace."""
+    """Return whether a pod's labels mark it as a user's interactive server: JupyterHub, a Notebook or a
+    DevWorkspace.
+    """
     return not _SESSION_LABELS.isdisjoint(labels) or labels.get(keys.COMPONENT) == "singleuser-server"
 
 

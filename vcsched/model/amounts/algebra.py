@@ -1,7 +1,7 @@
 """Arithmetic on dictionaries from resource name to amount. An absent resource counts as 0.
 
-These functions handle one object at a time; computations over many rows use columns instead. Only `add_into` changes an
-argument. Spec 01 §1.4-1.5.
+These functions handle the amounts of one pod, job or node at a time. Computations over many objects use the numpy
+tables instead. Only `add_into` changes an argument. Spec 01 §1.4-1.5.
 """
 
 from collections.abc import Mapping
@@ -15,7 +15,10 @@ AmountsView = Mapping[str, float]
 
 @lru_cache(maxsize=4096)
 def tolerance(name: str) -> float:
-    """Return the difference below which two amounts of a resource count as equal: 0.1 in the specification's unit."""
+    """Return the difference below which two amounts of a resource count as equal.
+
+    This is Volcano's threshold of 0.1, converted to the unit in which vcsched counts the resource.
+    """
     return 0.1 / scale(name)
 
 
@@ -33,7 +36,10 @@ def add_into(total: Amounts, more: AmountsView) -> None:
 
 
 def set_max(left: AmountsView, right: AmountsView) -> Amounts:
-    """Return the larger amount of each resource. A scalar resource that only one side has keeps its value."""
+    """Return, for each resource, the larger of its amounts in `left` and `right`.
+
+    A resource that is in only one of the two keeps its amount.
+    """
     top = dict(left)
     for name, amount in right.items():
         if name in (CPU, MEMORY):
@@ -44,5 +50,5 @@ def set_max(left: AmountsView, right: AmountsView) -> Amounts:
 
 
 def is_empty(held: AmountsView) -> bool:
-    """Return whether all amounts except pods are 0."""
+    """Return whether all amounts in `held` are 0. The resource `pods` is ignored."""
     return all(name == PODS or amount < tolerance(name) for name, amount in held.items())

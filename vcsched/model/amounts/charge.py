@@ -8,7 +8,10 @@ from vcsched.model.amounts.resources import Amounts
 
 
 class Charge(NamedTuple):
-    """Bounds on what a pod takes, by resource name. They are equal once its devices are chosen."""
+    """The least and the most that a pod takes of a held resource, such as DRA devices, by resource name.
+
+    The two bounds can differ while the pod's devices are not chosen yet. Afterwards they are equal.
+    """
 
     least: Amounts
     most: Amounts
@@ -19,9 +22,7 @@ class Charge(NamedTuple):
         return self.least != self.most
 
     def times(self, fewest: int, greatest: int) -> Charge:
-        """Return the bounds for several copies of this charge. The number of copies is between `fewest` and
-        `greatest`.
-        """
+        """Return the bounds for a pod that takes this charge at least `fewest` and at most `greatest` times."""
         least = {name: amount * fewest for name, amount in self.least.items()}
         return Charge(least, {name: amount * greatest for name, amount in self.most.items()})
 
@@ -30,7 +31,10 @@ NO_CHARGE = Charge({}, {})
 
 
 class DividedCharge(NamedTuple):
-    """Amounts that the pods of several jobs pay in equal parts."""
+    """The charge for something that pods of several jobs share, such as a ResourceClaim.
+
+    The pods that count in `payers` each pay an equal part of `amounts`.
+    """
 
     amounts: Amounts
     payers: Mapping[str, int]  # pods by job key

@@ -45,13 +45,19 @@ def typed_name(resource: str, types: Iterable[str]) -> str:
 
 
 def split_name(name: str) -> tuple[str, list[str]]:
-    """Return the resource and the types of a name. A plain resource has no types."""
+    """Split a name such as `nvidia.com/gpu:a100|h100` into the plain resource and the list of GPU types.
+
+    The list is empty for a name without types.
+    """
     resource, colon, types = name.partition(":")
     return resource, types.split("|") if colon else []
 
 
 def type_of_device(attributes: Mapping[str, DeviceAttribute]) -> str:
-    """Return the type of a DRA device, spelled as a label value would be; "" if it states none."""
+    """Return the GPU type of a DRA device, from its attribute `productName` or `model`; "" if it has neither.
+
+    Characters that a label value cannot have are replaced by dashes, so that the result is spelled like a node's label.
+    """
     for name in _ATTRIBUTES:
         if (found := attributes.get(name)) is not None and found.string:
             return _as_label(found.string)

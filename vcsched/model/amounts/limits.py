@@ -11,7 +11,10 @@ from vcsched.kube.keys import PODS
 
 
 class Excess(NamedTuple):
-    """A resource of which too much is requested; amounts are in the unit of the resource."""
+    """A resource for which a request would exceed a limit: `taken`, the present usage, plus `asked` is above `limit`.
+
+    The amounts are in the unit of the resource.
+    """
 
     name: str
     taken: float
@@ -42,5 +45,7 @@ def excesses(asked: Mapping[str, float], taken: Callable[[str], float], limit: C
 def listed(text: str, word: str, found: Iterable[Excess]) -> str:
     """Return Volcano's message that lists exceeded resources, such as `queue resource quota insufficient: insufficient
     cpu, insufficient memory`.
+
+    In that example, `text` is the part before the colon, and `word` is "insufficient".
     """
     return f"{text}: " + ", ".join(f"{word} {excess.name}" for excess in found)

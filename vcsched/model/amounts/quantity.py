@@ -1,8 +1,8 @@
-"""Quantities: the numbers of Kubernetes (`500m`, `2Gi`, `1e3`), read exactly. `quantity_text` writes them.
+"""Parses Kubernetes quantities, such as `500m`, `2Gi` and `1e3`. The module `quantity_text` formats them.
 
-The scheduler counts in two units, thousandths (`milli`) and whole things (`whole`); both round away from zero, so
-that a small request never becomes 0. Reading is exact at any size and saturates at 64 bits. `resources` says which
-unit a resource is counted in. Spec 01 §1.2, §1.6.
+The scheduler counts a resource either in thousandths (`milli`) or in whole units (`whole`), as the module `resources`
+decides. Both functions round away from zero, so that a small request never becomes 0. Parsing has no floating-point
+error, and results are capped at 64 bits. Spec 01 §1.2, §1.6.
 """
 
 import re

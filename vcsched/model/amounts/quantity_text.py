@@ -1,4 +1,4 @@
-"""Amounts as texts: quantities as Kubernetes writes them, and short ones for people."""
+"""Formats amounts, either as exact Kubernetes quantities or as short, rounded texts for people."""
 
 from enum import Enum
 
@@ -9,7 +9,7 @@ _BINARY_NAME = ("", *BINARY)
 
 
 class Unit(Enum):
-    """What the number 1 means when an amount is written as text."""
+    """The unit in which an amount is counted. It decides which suffixes are used to format the amount."""
 
     MILLI = "milli"  # thousandths: cpu, devices
     COUNT = "count"  # whole things, powers of 1000: pods, ephemeral storage

@@ -17,7 +17,7 @@ from vcsched.model.amounts.resources import Amounts, amounts, in_order
 
 DEFAULT_CPU = 100.0
 DEFAULT_MEMORY = 200.0 * 1024 * 1024
-"""What scorers assume for a container without a request for cpu (milli) or memory (bytes)."""
+"""The cpu (milli) and memory (bytes) that node scores assume for a container that does not request them."""
 
 _NO_DEFAULTS: Amounts = {}
 _SCORER_DEFAULTS: Amounts = {CPU: DEFAULT_CPU, MEMORY: DEFAULT_MEMORY}
@@ -34,7 +34,7 @@ def pod_request(pod: Pod) -> Amounts:
 
 
 def nonzero_request(pod: Pod) -> tuple[float, float]:
-    """Return a pod's cpu (milli) and memory (bytes) for the scorers, which assume a minimum for every container.
+    """Return a pod's cpu (milli) and memory (bytes) as node scores count them, with defaults for missing requests.
 
     A container without a cpu request counts 100m, and one without a memory request counts 200 MiB. An explicit 0 stays
     0. If the pod has pod-level requests, a default applies only to a resource that the pod does not request at all.
@@ -131,7 +131,11 @@ def _total(pod: Pod, defaults: Amounts) -> Amounts:
 def _running(
     container: Container, reported: Mapping[str, ContainerStatus], with_spec: bool, defaults: Amounts
 ) -> Amounts:
-    """Return the resources of a running container: the larger of its request and what the kubelet reports."""
+    """Return the resources of a running container: the larger of its request and what the kubelet reports.
+
+    If `with_spec` is false and the kubelet has reported, only its values count. That is the rule for an infeasible
+    resize.
+    """
     state = reported.get(container.name)
     if state is None or state.resources is None or _holds_what_it_asks(state, container):
         return _asked(container, defaults)
@@ -162,7 +166,12 @@ def _is_pod_level(name: str) -> bool:
 
 
 def _pod_level(requests: Mapping[str, Quantity], status: PodStatus, with_spec: bool) -> Amounts:
-    """Return the pod-level requests: for each, the larger of the spec and what the kubelet reports."""
+    """Return a pod's pod-level requests: for each resource, the larger of the spec's value and what the kubelet
+    reports.
+
+    If `with_spec` is false and the kubelet has reported, only its values count. That is the rule for an infeasible
+    resize.
+    """
     asked = _read({name: value for name, value in requests.items() if _is_pod_level(name)}, "spec.resources.requests")
     if status.resources is None:
         return asked

@@ -1,8 +1,8 @@
-"""The resources that are reserved in a queue when a job is admitted.
+"""The resources that count as used in a queue as soon as a job is admitted.
 
-A queue must not admit more gangs than it can start. So the minimum of an admitted gang counts as used before the gang's
-pods exist. Nothing is reserved for pods with scheduling gates. From the next session on, `cache.sums.contributions`
-counts the reserved amounts. Spec 01 §3.7, spec 05 §1.2.
+A queue must not admit more gangs than it can start. So an admitted gang's `minResources` count as used even before its
+pods exist. The requests of pods with scheduling gates are left out. This module computes the amounts for a job that is
+being admitted. In later sessions, `cache.sums.contributions` keeps their sums. Spec 01 §3.7, spec 05 §1.2.
 """
 
 from typing import TYPE_CHECKING

@@ -1,4 +1,4 @@
-"""Resources: which names count, in what unit, and how a resource list becomes amounts.
+"""Says which resource names the scheduler counts and in what unit, and converts resource lists to amounts.
 
 Amounts are whole numbers that are stored as floats. The units are:
 
@@ -6,12 +6,12 @@ Amounts are whole numbers that are stored as floats. The units are:
 - memory, ephemeral storage and huge pages: bytes;
 - pods: one pod.
 
-The specification counts byte-like scalar resources in thousandths of a byte, and such numbers are too large to be exact
-as floats. `scale` returns the factor between the two units. It is needed only where an amount is combined with a number
-from the specification.
+Volcano counts ephemeral storage and huge pages in thousandths of a byte. vcsched counts them in bytes, because
+Volcano's numbers are too large to be exact as floats. `scale` returns the factor between the two units. It is needed
+only where an amount is combined with one of Volcano's numbers.
 
-An amount of 0 is not the same as an absent resource: the 0 must still fit, even on a node that is overcommitted.
-Arithmetic is in `algebra`. Spec 01 §1.1-1.3, §1.6, §15 no. 4.
+A request of 0 differs from no request: it is compared with the node's free amount, and so does not fit a node on which
+the resource is overcommitted. Arithmetic is in `algebra`. Spec 01 §1.1-1.3, §1.6, §15 no. 4.
 """
 
 from collections.abc import Iterable, Mapping
@@ -81,8 +81,9 @@ def _is_extended(name: str) -> bool:
 
 @lru_cache(maxsize=4096)
 def scale(name: str) -> float:
-    """Return the factor from vcsched's unit of a resource to the specification's: 1000 for byte-like scalars,
-    else 1.
+    """Return the factor that converts an amount of a resource from vcsched's unit to Volcano's.
+
+    It is 1000 for ephemeral storage and huge pages, which Volcano counts in thousandths of a byte. Otherwise it is 1.
     """
     return 1000.0 if column(name) is Kind.BYTES else 1.0
 
@@ -120,7 +121,7 @@ def amounts(quantities: Mapping[str, Quantity]) -> Amounts:
 
 
 def readable_amounts(quantities: Mapping[str, Quantity]) -> tuple[Amounts, list[str]]:
-    """Return the entries of a resource list that can be read, and the errors of the others."""
+    """Parse a resource list, skipping invalid entries. Return (the valid amounts, a message for each invalid entry)."""
     found: Amounts = {}
     errors: list[str] = []
     for name in in_order(quantities):

@@ -1,4 +1,7 @@
-"""The resource columns that count GPUs by type. Also chooses the columns by which a job is compared with a share."""
+"""Describes the resource columns that count GPUs by type, such as `nvidia.com/gpu:h100`.
+
+The module also decides which of a job's resources are compared with the share of the job's queue.
+"""
 
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -14,10 +17,10 @@ if TYPE_CHECKING:
 
 
 class TypeColumn(NamedTuple):
-    """Describes a column that counts only some types of a GPU resource.
+    """Describes a resource column that counts the GPUs of one type or of several, such as `nvidia.com/gpu:a100|h100`.
 
-    - `base`: the column of the whole resource.
-    - `members`: the column of each single type that is included.
+    - `base`: the column that counts the GPUs of all types, here `nvidia.com/gpu`.
+    - `members`: the columns of the single types, here `nvidia.com/gpu:a100` and `nvidia.com/gpu:h100`.
     """
 
     base: int
@@ -46,7 +49,10 @@ class TypeColumns:
             self.of_base[base] = members.union(self.of_base.get(base, ()))
 
     def base_of(self, column: int) -> int:
-        """Return the column of the whole resource for a GPU type's column. Any other column is returned unchanged."""
+        """Map the column of a GPU type, such as `nvidia.com/gpu:h100`, to that of the plain resource, `nvidia.com/gpu`.
+
+        Any other column is returned unchanged.
+        """
         return self.typed[column].base if column in self.typed else column
 
     def members(self, column: int) -> frozenset[int]:
@@ -54,12 +60,12 @@ class TypeColumns:
         return self.typed[column].members if column in self.typed else self.of_base.get(column, frozenset())
 
     def narrowed(self, wanted: dict[int, float], share: Sequence[float] | None = None) -> dict[int, float]:
-        """Return the amounts `wanted`, by column, without the columns that only repeat GPUs of a narrower column.
+        """Return the amounts `wanted`, by column, with each GPU counted only in the most specific column that has it.
 
         For example, 2 of `nvidia.com/gpu` and 2 of `nvidia.com/gpu:h100` become just 2 of `nvidia.com/gpu:h100`.
 
-        `share` is a queue's share. If it is given and names no GPU type of a resource, the plain column is kept
-        instead.
+        Pass a queue's `share` if the result will be compared with that share. If the share has no amount for any type
+        of a GPU resource, the result then keeps the plain column, `nvidia.com/gpu`, and drops the types.
         """
         if not self.typed:
             return wanted
@@ -73,14 +79,17 @@ class TypeColumns:
         return found
 
     def has_types(self, share: Sequence[float], base: int) -> bool:
-        """Return whether a queue's amounts include some type of a resource."""
+        """Return whether a queue's `share` has a positive amount for some type of the GPU resource in the column
+        `base`.
+        """
         return any(share[column] > 0 for column in self.members(base))
 
     def main(self, wanted: dict[int, float]) -> dict[int, float]:
-        """Return those of a job's `wanted` amounts that are compared with its queue's share.
+        """Select, from a job's `wanted` amounts by column, the resources that decide whether it fits its queue's share.
 
         These are the job's GPUs. For a job without GPUs they are its other devices, and for a job without devices all
-        its resources. The CPUs of a GPU job are left out, because they come with the node.
+        its resources. The CPUs of a GPU job are left out, because a job that gets the GPUs of a node gets CPUs along
+        with them.
         """
         names = self._space.names
         devices = {column: amount for column, amount in wanted.items() if "/" in names[column]}
@@ -89,8 +98,10 @@ class TypeColumns:
         return self.narrowed({column: n for column, n in devices.items() if is_gpu(names[column])}) or devices
 
     def with_sums(self, amounts: FloatArray) -> FloatArray:
-        """Return a copy of `amounts` (float64[C, rows]) in which each GPU column is at least the sum of the types it
-        includes.
+        """Return a copy of `amounts` in which the total of each GPU resource is at least the sum of its types.
+
+        For example, with 4 of `nvidia.com/gpu:a100` and 4 of `nvidia.com/gpu:h100`, `nvidia.com/gpu` is raised to 8.
+        Columns for sets of types are raised in the same way. `amounts` is float64[columns, rows].
         """
         summed = amounts.copy()
         for column in (*self.typed, *self.of_base):
@@ -98,10 +109,11 @@ class TypeColumns:
         return summed
 
     def within_limits(self, requested: FloatArray, most: FloatArray, total: FloatArray) -> FloatArray:
-        """Return `requested` (float64[C, rows]), lowered where a limit on a related GPU column restricts it.
+        """Return a copy of the queues' `requested` amounts, lowered by what their GPU limits imply for related columns.
 
-        `most` has the limits, and `total` the cluster's size. A limit on a GPU resource also caps each of its types.
-        The limits on the types together cap the whole resource.
+        A limit on a GPU resource, such as `nvidia.com/gpu`, also caps each of its types. The limits on the types
+        together cap the whole resource. `requested` and the limits in `most` are float64[columns, queues]. `total` has
+        the cluster's amount of each column.
         """
         cut = requested.copy()
         for column in (*self.typed, *self.of_base):

@@ -1,4 +1,4 @@
-"""Node declared features: what a pod needs a kubelet to list in its node's `status.declaredFeatures`.
+"""Finds the features that a node must list in `status.declaredFeatures` to run a pod.
 
 These are the features that kube-scheduler 1.38 infers from the spec of a new pod (spec 06 §11 no. 28), without the
 alpha features that came after 1.36.

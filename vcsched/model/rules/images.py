@@ -25,7 +25,7 @@ def wanted_images(spec: PodSpec) -> tuple[str, ...]:
 
 
 def spread_size(size_bytes: int, nodes_having: int, nodes: int) -> int:
-    """Return the weighted size of an image on a node, in bytes; `nodes` is the number of nodes of the session."""
+    """Return an image's size in bytes, multiplied by the fraction of the cluster's `nodes` that have the image."""
     return int(size_bytes * (nodes_having / nodes))
 
 

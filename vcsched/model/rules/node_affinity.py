@@ -1,8 +1,9 @@
 """Node selector and node affinity: on which nodes a pod may run, and which it prefers.
 
-Compiled once per form into a `NodeRule`. A required term that cannot be read matches no node, and the others still
-count. A preferred term that cannot be read is an error of the whole pod, given by `preferred_error`. The rule can be
-applied to one node (`matches`, `score`) or to columns (`evaluate`). Spec 06 §2.9, §3.5.
+The selector and the affinity are compiled into a `NodeRule`, once for each form. An invalid required term matches no
+node, but the other required terms still count. An invalid preferred term is an error for the whole pod, which
+`NodeRule.preferred_error` describes. `matches` and `score` apply the rule to one node, and `evaluate` applies it to
+many nodes at once. Spec 06 §2.9, §3.5.
 """
 
 from collections.abc import Callable
@@ -65,12 +66,20 @@ class NodeRule(NamedTuple):
 
     @property
     def alternatives(self) -> list[tuple[Requirement, ...]]:
-        """The sets of conditions of which a node's labels must meet one."""
+        """The rule's conditions on labels, as alternatives. A node's labels must meet all conditions of one
+        alternative.
+
+        Each alternative is the node selector plus one required affinity term.
+        """
         return [self.selector] if self.terms is None else [self.selector + term.labels for term in self.terms]
 
     @property
     def is_contradictory(self) -> bool:
-        """Whether each term restricts the node's name, but no name can meet any term: `pod affinity terms conflict`."""
+        """Whether the required terms contradict themselves on the node's name, so that no node can match.
+
+        An example is a single term that requires two different names. kube-scheduler reports this case as `pod affinity
+        terms conflict`.
+        """
         return self.pinned is not None and not self.pinned
 
     @property
@@ -207,7 +216,10 @@ def _compiled(parts: tuple[NodeSelectorRequirement, ...]) -> tuple[Requirement, 
 
 
 def _pinned(terms: tuple[NodeSelectorTerm, ...]) -> frozenset[str] | None:
-    """Return the node names that the terms allow, if every term names nodes; None if some term names none."""
+    """Return the only node names that the required `terms` can match.
+
+    Return None if some term has no `metadata.name In` condition, so that a node of any name may match.
+    """
     named: set[str] = set()
     for term in terms:
         pins = [set(p.values) for p in term.match_fields if p.key == NAME_FIELD and p.operator == IN]

@@ -1,4 +1,4 @@
-"""What a Queue says about node groups: its affinity, own or inherited, and its limits (spec 06 §5.1 to §5.4)."""
+"""Reads a Queue's node group affinity, which may be inherited, and its limits per node group (spec 06 §5.1 to §5.4)."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -68,7 +68,7 @@ def affinity_of(queue: Queue, ancestors: Mapping[str, Queue]) -> tuple[NodeGroup
 
 
 def limits_of(queue: Queue) -> Limits:
-    """Return the limits in a queue's annotation. Raises ValueError if they cannot be read."""
+    """Return the limits per node group that a queue's annotation states. Raises ValueError if they cannot be read."""
     text = queue.obj.metadata.annotations.get(NODE_GROUP_LIMITS)
     if not text:
         return {}

@@ -23,7 +23,7 @@ class Place(NamedTuple):
 
 
 class Layout:
-    """The CPUs of a machine by NUMA node, socket and core; nodes with equal machines share one."""
+    """The CPUs of a machine by NUMA node, socket and core. Nodes with the same hardware share one instance."""
 
     __slots__ = ("__weakref__", "_cores", "_sockets", "every", "ids", "numa", "places")
 
@@ -53,8 +53,10 @@ class Layout:
         return [([number for number, numa in nodes if numa & cpus], cpus) for cpus in dict.fromkeys(sets)]
 
     def narrowest(self, free: int, count: int) -> Sequence[int] | None:
-        """Return the CPU sets of the fewest NUMA nodes that together have `count` free CPUs, preferring lower ids.
-        Return None if the machine has too few free CPUs.
+        """Choose the fewest NUMA nodes that together have `count` of the `free` CPUs, preferring NUMA nodes with lower
+        ids.
+
+        Return the set of all CPUs of each chosen NUMA node, or None if the machine has too few free CPUs.
         """
         room = [(numa & free).bit_count() for numa in self.numa]
         size = _fewest(room, count)
@@ -69,7 +71,7 @@ class Layout:
         return chosen
 
     def least(self, count: int) -> int:
-        """Return the fewest NUMA nodes that `count` CPUs need on an empty machine."""
+        """Return how many NUMA nodes are needed to get `count` CPUs on an empty machine."""
         return _fewest([numa.bit_count() for numa in self.numa], count)
 
     def take(self, free: int, count: int) -> int:
@@ -110,7 +112,7 @@ class Layout:
 
 
 class Cpus(NamedTuple):
-    """What is known about the CPUs of a node."""
+    """The CPU state of a node: its layout, its kubelet's policies, and its free and reserved CPUs as bit sets."""
 
     layout: Layout
     cpu_manager: str
@@ -124,8 +126,10 @@ class Cpus(NamedTuple):
 
 
 class Given(NamedTuple):
-    """The CPUs assigned to a pod. If the assignment failed, `refused` names the container for which there are no
-    suitable CPUs.
+    """The result of assigning pinned CPUs to a pod.
+
+    `cpus` is the bit set of the pod's CPUs. If the assignment failed, `refused` names the container for which there are
+    no suitable CPUs.
     """
 
     cpus: int
@@ -148,8 +152,8 @@ def give(
       pod.
     - `ending`: the names of the init containers that end before the later containers start.
 
-    A later container can reuse the CPUs of the `ending` containers, but must then include their NUMA nodes. The pod
-    keeps those CPUs even if no container reuses them.
+    As in the kubelet, a later container can reuse the CPUs of the `ending` containers. The NUMA nodes of that container
+    must then include the NUMA nodes of these CPUs. The pod keeps these CPUs even if no container reuses them.
     """
     given = reusable = 0
     for name, count in containers:
@@ -167,8 +171,9 @@ def give(
 
 
 def _spanning(layout: Layout, free: int, count: int, reusable: int) -> Sequence[int] | None:
-    """Return the fewest NUMA nodes that have `count` free CPUs and contain all CPUs in `reusable`; None if there are
-    none.
+    """Choose the fewest NUMA nodes that have `count` of the `free` CPUs, and that contain all CPUs in `reusable`.
+
+    Return the CPU set of each chosen NUMA node, or None if there are too few free CPUs.
     """
     nodes = [numa for numa in layout.numa if numa & reusable]
     count -= (free & _union(nodes)).bit_count()
@@ -186,7 +191,10 @@ def _most(layout: Layout, policy: str, count: int) -> int:
 
 
 def _fewest(room: Sequence[int], count: int) -> int:
-    """Return how many entries of `room`, largest first, are needed to add up to `count`; `NEVER` if all are too few."""
+    """Return how many NUMA nodes are needed to get `count` CPUs, or `NEVER` if all of them together have too few.
+
+    `room` has the number of available CPUs of each NUMA node.
+    """
     for number, most in enumerate(sorted(room, reverse=True), start=1):
         count -= most
         if count <= 0:

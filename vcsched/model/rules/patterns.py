@@ -4,7 +4,10 @@ from collections.abc import Callable
 
 
 def compile_pattern(pattern: str) -> Callable[[str], object]:
-    """Return a function whose result is true if the pattern occurs in a text. Raises ValueError for an invalid one."""
+    """Return a function that takes a text, and returns a true value if the pattern occurs in the text.
+
+    Raises ValueError if the pattern is invalid.
+    """
     import re2  # here, because few clusters have patterns
 
     options = re2.Options()

@@ -41,7 +41,9 @@ class Wanted:
 
 
 class Chosen(NamedTuple):
-    """The CPUs that a pod will get, and the annotations that say so."""
+    """The pinned CPUs that the scheduler has chosen for a pod, as a bit set, and the pod annotations that record
+    them.
+    """
 
     cpus: int
     annotations: dict[str, str]

@@ -25,11 +25,11 @@ FindNamespaces = Callable[[LabelRule], frozenset[str]]
 
 
 class PodTerm(NamedTuple):
-    """One term: the pods it selects and its topology key. Hashable.
+    """One pod affinity or anti-affinity term: the pods that it selects, and its topology key. Hashable.
 
-    `weight` is 0 for a required term, positive for preferred affinity, negative for preferred
-    anti-affinity. `by_namespace_labels`: the selector's namespaces were found by their labels and must be
-    found again when those change.
+    - `weight`: 0 for a required term, positive for preferred affinity, and negative for preferred anti-affinity.
+    - `by_namespace_labels`: the term selects namespaces by their labels. It must then be compiled again when the labels
+      of a namespace change.
     """
 
     selector: Selector
@@ -39,7 +39,10 @@ class PodTerm(NamedTuple):
 
 
 class PodAffinityRule:
-    """All terms of a pod. `error` says which term cannot be read, or is ""; such a pod cannot be placed."""
+    """All pod affinity and anti-affinity terms of a pod.
+
+    `error` says which term is invalid, or is "". A pod with an invalid term cannot be placed.
+    """
 
     def __init__(
         self,
@@ -55,13 +58,18 @@ class PodAffinityRule:
 
     @cached_property
     def together(self) -> Selector:
-        """A selector for the pods that match all required affinity terms. A pod that matches only some counts for no
-        term.
+        """A selector for the pods that match all required affinity terms.
+
+        As in kube-scheduler, only such pods can satisfy the affinity. A pod that matches just some of the terms
+        satisfies none.
         """
         return conjunction(term.selector for term in self.affinity)
 
     def matches_itself(self, namespace: str, labels: Labels) -> bool:
-        """Return whether a pod matches its own required affinity terms, so that the first such pod may start alone."""
+        """Return whether a pod matches its own required affinity terms.
+
+        Such a pod may start while no matching pod exists. Otherwise the first pod of a group could never start.
+        """
         return self.together.selects(namespace, labels)
 
     def with_heaviest(self, most: float) -> PodAffinityRule:

@@ -37,8 +37,10 @@ def wanted_ports(spec: PodSpec) -> tuple[Port, ...]:
 
 
 class HostPorts:
-    """The host ports in use on one node, with the number of pods that use each, so that a removal exactly reverses an
-    addition."""
+    """The host ports in use on one node.
+
+    The pods that use each port are counted, so `remove` frees a port only when its last pod is removed.
+    """
 
     __slots__ = ("_users",)
 

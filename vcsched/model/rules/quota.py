@@ -1,4 +1,4 @@
-"""ResourceQuotas as the API server applies them to pods: the names that a pod is charged under, and scopes."""
+"""Computes what pods count against ResourceQuotas, and which quotas' scopes select a pod, as the API server does."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from fractions import Fraction
@@ -16,7 +16,10 @@ Amounts = dict[str, Fraction]
 NONE = Fraction(0)
 POD_OBJECTS = "count/pods"
 KEEPS_PLACE_S = 600.0
-"""The wait after which a job keeps its place under a quota, or under the cap on its user."""
+"""The seconds that a job must wait for a ResourceQuota, or for its user's cap, before these are reserved for the job.
+
+Younger jobs can then no longer take everything that becomes free.
+"""
 _REQUESTS, _LIMITS = "requests.", "limits."
 _NATIVE = (CPU, MEMORY, EPHEMERAL_STORAGE)
 
@@ -31,7 +34,7 @@ class Traits(NamedTuple):
 
 
 def read(quantities: Mapping[str, Quantity]) -> Amounts:
-    """Return the amounts in order of their names. An amount that cannot be read is ignored."""
+    """Parse a resource list into exact amounts, sorted by name. Invalid quantities are left out."""
     amounts: Amounts = {}
     for name in sorted(quantities):
         try:
@@ -68,7 +71,7 @@ def minimum_usage(listed: Mapping[str, Quantity], pods: int) -> Amounts:
 
 
 def pod_usage(spec: PodSpec) -> Amounts:
-    """Return what a pod that has not ended is charged."""
+    """Return what a pod counts against ResourceQuotas until it ends, under keys such as `pods` and `requests.cpu`."""
     usage = {PODS: Fraction(1), POD_OBJECTS: Fraction(1)}
     usage |= {_REQUESTS + name: amount for name, amount in _total(spec, "requests").items()}
     usage |= {_LIMITS + name: amount for name, amount in _total(spec, "limits").items() if name in _NATIVE}
@@ -76,7 +79,7 @@ def pod_usage(spec: PodSpec) -> Amounts:
 
 
 def add(total: Amounts, more: Amounts, times: int = 1) -> Amounts:
-    """Add `more` to `total` so many times, and return `total`."""
+    """Add `more`, multiplied by `times`, to `total` in place. Return `total`."""
     for name, amount in more.items():
         total[name] = total.get(name, NONE) + times * amount
     return total
@@ -158,7 +161,10 @@ def shortfall(
 
 
 def shortfall_amounts(quotas: Mapping[str, ResourceQuota], spec: PodSpec) -> str:
-    """Return the amounts behind the `shortfall` for one pod, such as "21 of 28 used, 8 asked"; "" if there is none."""
+    """Describe the first quota entry that has too little left for one pod, as in "21 of 28 used, 8 asked".
+
+    Return "" if the pod fits all quotas.
+    """
     for name, entry, asked, hard in _charges(quotas, [spec]):
         if (used := read(quotas[name].status.used).get(entry, NONE)) + asked > hard:
             return "{} of {} used, {} asked".format(*[human(entry, quantity_of(each)) for each in (used, hard, asked)])
@@ -181,7 +187,10 @@ def quantity_of(amount: Fraction) -> str:
 
 
 def human(entry: str, quantity: Quantity) -> str:
-    """Return a readable quantity; unchanged for entries that exist only in quotas, such as `count/pods`."""
+    """Format the quantity of a ResourceQuota entry for people.
+
+    The quantity is returned unchanged if the entry is not a resource of nodes, as with `count/pods`.
+    """
     resource = entry.removeprefix(_REQUESTS).removeprefix(_LIMITS)
     amount = resources.amounts({resource: quantity}).get(resource)
     return str(quantity) if amount is None else resources.human(resource, amount)

@@ -1,4 +1,7 @@
-"""Checks by its template whether the whole gang of a batch/v1 Job fits the ResourceQuotas of its namespace."""
+"""Checks whether the whole gang of a batch/v1 Job fits the ResourceQuotas of its namespace.
+
+The check uses the Job's pod template, so it works before the pods exist.
+"""
 
 import copy
 
@@ -14,7 +17,7 @@ from vcsched.model.rules import quota
 
 
 def missing_pods(job: Obj) -> int:
-    """Return how many pods a Job lacks of its gang's minimum."""
+    """Return how many more pods a Job must create to reach its gang's minimum."""
     pods = owners.job(job).pod_sets[0]
     annotations = mapping(job, "spec.template.metadata.annotations") | mapping(job, "metadata.annotations")
     least = max(1, parse_int(annotations.get(GROUP_MIN_MEMBER, ""), 32) or pods.least)
@@ -32,12 +35,18 @@ class QuotaRoom:
         self._promised: dict[str, quota.Amounts] = {}
 
     def obstacle(self, job: Obj) -> str:
-        """Say which quota has no room for a Job's missing pods; "" if none."""
+        """Return a message that names a ResourceQuota with too little left for the pods that a Job has yet to create.
+
+        Return "" if the pods fit all quotas.
+        """
         (quotas, spec), pods = self._charged(job), missing_pods(job)
         return quota.too_small(quotas, spec, pods) or quota.shortfall(quotas, [spec], pods, self._promised)
 
     def promise(self, job: Obj) -> None:
-        """Count a Job's missing pods as used, unless they can never fit."""
+        """Reserve quota for the pods that a Job has yet to create. Later calls of `obstacle` count that quota as used.
+
+        Nothing is reserved if some quota is too small ever to hold the Job's gang.
+        """
         (quotas, spec), pods = self._charged(job), missing_pods(job)
         if not quota.too_small(quotas, spec, pods + count(job, "status.active", 0)):
             for name in quotas:

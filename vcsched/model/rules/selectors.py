@@ -1,8 +1,9 @@
-"""Label selectors: which pods match.
+"""Compiles label selectors, and matches pods against them.
 
-A selector is compiled once into a small value. Equivalent selectors give equal values, so that many pods can share a
-counter. A missing selector (null) matches no pod, an empty one every pod; one that cannot be read matches no pod, and
-`problem` says why. Node selectors have more operators; they are in `node_affinity`. Spec 01 §4, spec 06 §2.9, §2.12.
+A selector is compiled into a small hashable value. Equivalent selectors give equal values, so the pods that match them
+need to be counted only once. A null selector matches no pod, and an empty selector matches every pod. An invalid
+selector matches no pod, and `problem` says what is wrong with it. Node selectors have more operators, and are in
+`node_affinity`. Spec 01 §4, spec 06 §2.9, §2.12.
 """
 
 from collections.abc import Iterable, Mapping
@@ -68,7 +69,9 @@ def flaw(key: str, operator: str, values: tuple[str, ...], operators: tuple[str,
 
 
 class LabelRule(NamedTuple):
-    """A compiled label selector: all `requirements` must hold; None matches nothing."""
+    """A compiled label selector. An object matches if it meets all `requirements`. If that is None, no object
+    matches.
+    """
 
     requirements: tuple[Requirement, ...] | None
 

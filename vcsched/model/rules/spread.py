@@ -42,7 +42,8 @@ class Constraint(NamedTuple):
     - `selector`: matches the pods that are counted.
     - `rule`: tells whether the pod that is being placed would count too.
 
-    The two differ only for an empty label selector, which counts no pods although every pod matches it.
+    The two differ only for an empty label selector. As in kube-scheduler, such a selector counts no existing pods, but
+    does match the pod that is being placed.
     """
 
     topology_key: str
@@ -150,7 +151,10 @@ def fits_skew(count: IntArray, counts_itself: bool, least: int, max_skew: int) -
 
 
 def topology_weight(size: int) -> float:
-    """Return how much one pod in a domain weighs when there are `size` domains among the candidates."""
+    """Return the factor by which the score multiplies a domain's number of pods.
+
+    `size` is the number of domains among the candidate nodes.
+    """
     return math.log(size + 2)
 
 

@@ -1,7 +1,8 @@
-"""Taints and tolerations: nodes that repel pods, and pods that tolerate it.
+"""Decides whether a pod's tolerations cover a node's taints.
 
-`tolerationSeconds` does not matter when placing pods. While the gate of the numeric operators `Lt` and `Gt` is off,
-forms are made `without_comparisons`, so that these tolerate nothing. Spec 06 §2.8, §2.10, §3.5.
+`tolerationSeconds` does not matter when placing pods. The numeric operators `Lt` and `Gt` have a feature gate. While
+the gate is off, `without_comparisons` removes such tolerations from a pod's form, so they tolerate nothing. Spec 06
+§2.8, §2.10, §3.5.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""What annotations request of the network: our own, Kueue's and KAI's (docs/concepts/topology.md)."""
+"""Reads a pod's topology request from the annotations of vcsched, Kueue and KAI (docs/concepts/topology.md)."""
 
 from collections.abc import Mapping
 from functools import lru_cache
@@ -15,12 +15,18 @@ _PLACED_BY_KUEUE = (
     keys.KUEUE_SLICE_TOPOLOGY_REQUIRED,
     keys.KUEUE_UNCONSTRAINED,
 )
-"""The annotations for which Kueue chooses a topology domain. It admits a pod that has none of them by quota alone."""
+"""The pod annotations that make Kueue choose a topology domain for the pod.
+
+Kueue admits a pod without any of them by quota alone, and leaves the choice of the domain to the scheduler.
+"""
 
 
 class Levels(NamedTuple):
-    """The topology levels requested for a set of pods, as node label keys. The pods must share one value of `required`,
-    and should share one of `preferred`. "" means no request.
+    """The topology levels that a set of pods asks for. Each is a node label key, such as the rack label, or "" for
+    none.
+
+    All nodes of the pods must have the same value for the label `required`. If possible, they also have the same value
+    for the label `preferred`.
     """
 
     required: str = ""
@@ -49,8 +55,10 @@ class PodRequest(NamedTuple):
 
 
 def request_of(pod: Mapping[str, str], group: Mapping[str, str]) -> PodRequest:
-    """Return the topology request in the annotations `pod`. The annotations `group` fill in what the pod does not
-    state.
+    """Return the topology request of a pod.
+
+    `pod` has the pod's annotations, and `group` has those of its PodGroup. Where both have an annotation, the pod's
+    counts.
 
     A pod that Kueue has placed requests nothing, because its node selector already names its domain.
     """

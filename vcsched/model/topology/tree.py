@@ -67,10 +67,12 @@ class Domain:
 
 
 class DomainTree:
-    """The domains of one description of the network, in depth-first order with the root first.
+    """A tree of topology domains, built from HyperNodes or from node labels.
+
+    `domains` lists them in depth-first order, with the root first.
 
     - `tier_names`: maps each name by which a job may ask for a tier to the tier's number.
-    - `flaws`: what is wrong with the description.
+    - `flaws`: messages about errors in the objects from which the tree was built.
     - `leaf[row]`: the index of the lowest domain that contains the node in `row`.
     - `position[row]`: a key that sorts nodes in depth-first order.
     """
@@ -118,11 +120,14 @@ class DomainTree:
         return len(self.domains) == 1
 
     def best_of(self, indexes: IntArray, fitting: FloatArray) -> Domain:
-        """Return the domain among `indexes` with the highest value in `fitting`. Ties go to the highest tier."""
+        """Return the domain with the highest value in `fitting`, among the domains whose index is in `indexes`.
+
+        `fitting` has one value for each domain of the tree. Ties go to the highest tier.
+        """
         return self.domains[int(indexes[np.lexsort((-self.tier_of[indexes], -fitting[indexes]))[0]])]
 
     def sums(self, by_row: Any) -> FloatArray:
-        """Return, for each domain, the sum of an array over its nodes."""
+        """Return, for each domain, the sum of the values of its nodes. `by_row` has one value for each node row."""
         if self._overlaps:
             return np.array([by_row[domain.rows].sum() for domain in self.domains], dtype=np.float64)
         before = np.zeros(len(self.domains) + 1)  # a domain and its descendants are neighbours in depth-first order
@@ -133,8 +138,8 @@ class DomainTree:
     def within(self, tier: int, *, is_exact: bool) -> BoolArray:
         """Return a mask of the domains whose tier is at most `tier`.
 
-        With `is_exact`, a lower domain counts only if it lies inside a domain of exactly that tier. The reason is that
-        a pod which requires a level cannot use a node without that level's label.
+        With `is_exact`, a domain of a lower tier counts only if it lies inside a domain of exactly `tier`. For example,
+        a pod that requires one block cannot use a rack whose nodes have no block label.
         """
         mask = self._within.get((tier, is_exact))
         if mask is None:
@@ -148,8 +153,8 @@ class DomainTree:
     def within_named(self, name: str) -> BoolArray:
         """Return a mask of the domains that a job may use if it asks for the tier called `name`.
 
-        Branches of different depth may use the same name for different tiers. Let L be the lowest such tier. The mask
-        has:
+        One name may stand for different tier numbers in different branches of the tree. Let L be the lowest of these
+        numbers. The mask has:
 
         - every domain with that tier name, and all domains inside it;
         - every domain of tier L that has no tier name, and all domains inside it;
@@ -193,8 +198,9 @@ class DomainTree:
 
 
 def _depth_first(root: Domain) -> list[Domain]:
-    """List a tree and number its domains. It does not recurse, because HyperNodes may form a chain of any length."""
+    """Return all domains of a tree in depth-first order, and set the `index`, `end` and `rows` of each."""
     domains: list[Domain] = []
+    # No recursion, because HyperNodes may form a chain of any length.
     stack = [root]
     while stack:
         domain = stack.pop()

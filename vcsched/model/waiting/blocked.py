@@ -1,7 +1,8 @@
 """Retry conditions: what must change before a refused job can get another answer (docs/design.md#blocked-jobs).
 
-A condition is a number that must reach a threshold, such as the resources left in a queue or the free slots for a
-shape. While none of a job's conditions is met, trying it again would give the same refusal, so sessions skip it.
+A condition is a number that must reach a threshold, such as the resources left in a queue, or how many more pods of a
+shape fit the nodes. While none of a job's conditions is met, trying the job again would give the same refusal, so
+sessions skip it.
 """
 
 import math
@@ -16,7 +17,10 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request
 
 RETRY_S = 10.0
-"""Seconds after which a job is retried if its failure may be due to tie-breaking or to the order of unequal pods."""
+"""The seconds after which a blocked job is retried anyway if it may have failed by bad luck.
+
+That is so if another choice among equal nodes, or another order of its pods, might have succeeded.
+"""
 
 Measure = Callable[[], float]
 
@@ -38,8 +42,10 @@ class RetryCondition:
         self.needed = 0.0 if needed is None else needed
 
     def refused(self) -> None:
-        """Note a refusal. A condition without a fixed threshold now waits for the measure to exceed its current
-        value."""
+        """Record that a job was refused just now.
+
+        A condition that was created without `needed` is next met when `measure()` exceeds its present value.
+        """
         if self._grows:
             self.needed = math.nextafter(self.measure(), math.inf)  # shares of queues have fractions
 
@@ -51,8 +57,9 @@ class RetryHint:
     - `measure()`: returns the available amount. It is called in later sessions too.
     - `needed`: the amount that one more pod or job needs.
     - `name`: identifies the measure. Jobs share one condition per name, so equal names must measure the same thing.
-    - `alike`: optional, for job filters. It is a key for everything that the filter's answer depends on now. Jobs with
-      equal keys share their reasons, even if their hints have different names.
+    - `alike`: an optional key, for filters that read the pod's job. It must cover everything that the filter's answer
+      depends on now. The reason that is computed for one job is reused for jobs with an equal key, even if their hints
+      have different names.
     """
 
     measure: Measure

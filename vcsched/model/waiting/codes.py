@@ -1,4 +1,7 @@
-"""The codes of reasons, with the advice for each. The manual's troubleshooting table is generated from `CODES`."""
+"""The codes that classify why a job is pending, such as "no room", each with advice for the user.
+
+The manual's troubleshooting table is generated from `CODES`.
+"""
 
 from typing import Final, NamedTuple
 
@@ -6,7 +9,9 @@ from vcsched.kube.keys import REASON_SCHEDULER_ERROR
 
 
 class Code(NamedTuple):
-    """What a user can do about a code, and whether an autoscaler should add nodes for it."""
+    """The advice for users whose job is pending with some code, and whether an autoscaler should add nodes for the
+    job.
+    """
 
     advice: str
     nodes_help: bool
@@ -86,7 +91,9 @@ ERROR: Final[str] = _code(
 )
 
 OF_RESOURCES: Final = (LIMIT, SHARE, QUOTA, NO_ROOM, TOPOLOGY, HELD)
-"""The codes of refusals that depend on current usage and so go stale. For these, a diagnosis judges the job again from
+"""The codes of refusals that depend on which resources are in use.
+
+A recorded refusal with such a code soon goes stale. So a diagnosis does not repeat it, but judges the job again from
 the current state.
 """
 

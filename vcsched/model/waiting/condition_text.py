@@ -1,4 +1,7 @@
-"""The form of a condition's message: Volcano's text, a dash, and our sentence. The history reads it too."""
+"""The format of the message in a pending pod's or PodGroup's condition: Volcano's text, a dash, and vcsched's sentence.
+
+The history parses this format too.
+"""
 
 import re
 from typing import Final

@@ -1,4 +1,4 @@
-"""The reasons of a job that waits for other jobs."""
+"""The messages that explain why a job is still waiting for the jobs that it depends on."""
 
 from typing import Final
 
@@ -7,20 +7,23 @@ from vcsched.model.waiting.codes import DEPENDENCY, INVALID
 from vcsched.model.waiting.notes import Message
 
 AS_CAUSE: Final[dict[Message, str]] = {}
-"""For each message, its wording when it explains to a dependent job why the job `{name}` cannot start. The default is
-`{name}: ` and the sentence.
+"""For each message, the wording to use when the problem belongs to another job, `{name}`, that this job waits for.
+
+A message without an entry is shown as `{name}: ` followed by its normal sentence.
 """
 FOR_SUBMIT: Final[dict[Message | None, str]] = {}
-"""For each message, its wording in `submit`, where the job does not exist yet and the advice names an option instead of
-an annotation.
+"""For each message, the wording that `vcsched submit` prints.
+
+The job does not exist yet at that point, so the advice names a command-line option instead of an annotation.
 """
 
 
 def _stuck_on(problem: str, option: str = "change --after") -> Message:
-    """Build the message for a job whose dependency has this `problem`.
+    """Build the message for a job that cannot start because of a `problem` with a job that it depends on.
 
-    Two variants of the message are registered too, in `AS_CAUSE` and `FOR_SUBMIT`. `option` is the advice that `vcsched
-    submit` gives. If `option` is empty, no advice is appended, so `problem` must contain it.
+    The message ends with the advice to change the job's annotation. Two variants are registered too, in `AS_CAUSE` and
+    `FOR_SUBMIT`. The variant for `vcsched submit` gives `option` as its advice. If `option` is empty, no variant gets
+    any advice appended, so `problem` must contain the advice.
     """
 
     def wording(who: str, advice: str) -> str:

@@ -1,4 +1,4 @@
-"""Everything that is known about why one job waits, and how it is written."""
+"""`Diagnosis`, which has all known reasons why one job is pending, and joins them into texts for users."""
 
 from typing import TYPE_CHECKING
 
@@ -11,10 +11,10 @@ if TYPE_CHECKING:
 class Diagnosis:
     """Everything that is known about why one job is pending.
 
-    - `causes`: the obstacles, all of which must go before the job starts. The most lasting one comes first, and gives
-      the code. The list is empty if no obstacle is known.
-    - `scopes`: texts that say what the causes refer to.
-    - `notes`: texts about pauses, and about whatever prevents an eviction.
+    - `causes`: the obstacles, all of which must go before the job starts. The obstacle that is likely to last longest
+      comes first, and gives the diagnosis its `code`. The list is empty if no obstacle is known.
+    - `scopes`: phrases that precede the causes and say what they apply to, such as "in shard a".
+    - `notes`: remarks that follow the causes, for example about a pause, or about what prevents an eviction.
 
     `key` and `sentence` are built on first use, so the three lists must be complete by then.
     """
@@ -34,13 +34,18 @@ class Diagnosis:
 
     @property
     def sentence(self) -> str:
-        """The text with current numbers, for answers, events and the condition of a PodGroup."""
+        """The full explanation, with current numbers. It is used in answers, in events and in the PodGroup's
+        condition.
+        """
         self._sentence = self._sentence or self._written(is_brief=False)
         return self._sentence
 
     @property
     def brief(self) -> str:
-        """The text without facts that go stale, for the conditions of pods and so for the history."""
+        """The explanation without facts that go stale, such as counts of free GPUs.
+
+        It is written to the conditions of the job's pods, from which the history takes it.
+        """
         return self._written(is_brief=True)
 
     @property

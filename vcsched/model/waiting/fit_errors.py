@@ -1,7 +1,6 @@
-"""Why no node takes a task, as counts of reasons that tasks of one shape share (spec 01 §10,
-docs/design.md#blocked-jobs).
+"""Records why no node can take a task, as the number of nodes for each reason.
 
-The texts of a record are built on first use.
+Tasks of one shape share a record. Its texts are built on first use (spec 01 §10, docs/design.md#blocked-jobs).
 """
 
 from collections import Counter
@@ -20,9 +19,10 @@ def histogram(counts: dict[str, int]) -> str:
 
 
 class Excluded(NamedTuple):
-    """The nodes that filters refused because of their Node objects, as a mask over rows.
+    """The nodes that a task cannot use whatever runs on them, for example because of their labels or taints.
 
-    `position` and `epoch` record the state of the node log when the filters ran.
+    `mask` is true for the rows of these nodes, and `reasons` has the filters' reasons. `position` and `epoch` say how
+    far the log of node changes had got when the filters ran, so that a reader can tell whether the mask is outdated.
     """
 
     mask: BoolArray
@@ -34,11 +34,13 @@ class Excluded(NamedTuple):
 class FitRecord:
     """Why a task fits none of `n` examined nodes.
 
-    - `counts`: the number of nodes for each reason, in Volcano's order of checks.
-    - `decisive`: like `counts`, but a node in `excluded` counts under the reason for its exclusion, even if the node is
-      also full. The reasons of the other nodes come first.
+    - `counts`: the number of nodes for each reason. A node counts under the first check that fails, in Volcano's order.
+    - `excluded`: the nodes that the task cannot use whatever runs on them, for example because of a taint.
+    - `decisive`: like `counts`, but an `excluded` node counts under the reason for its exclusion, even if the node is
+      also full. The reasons for exclusion come last.
     - `unresolvable[row]`: true for a node where evictions cannot help.
-    - `closed_to_job`: the rows that only a job filter, such as a reservation, has refused.
+    - `closed_to_job`: the rows of the nodes that only job filters have refused. These are the filters that read the
+      task's job, such as the filter for reservations.
     - `job_reasons`: the reasons that the job filters gave.
     - `at_limit`: the rows in `closed_to_job` that a queue limit refuses, whether or not another filter does too.
     - `unmet`: what a pre-filter found wrong with the pod, regardless of the node.
@@ -76,12 +78,14 @@ class FitRecord:
 
     @property
     def usable_are_full(self) -> bool:
-        """Whether some node that is not excluded lacks free resources."""
+        """Whether some node that the task could otherwise use, and so is not `excluded`, lacks free resources."""
         return any(reason.startswith(INSUFFICIENT) for reason in self.decisive)
 
     @property
     def summary(self) -> tuple[str, str]:
-        """The first decisive reason, and all of them as `5 nodes: 3 Insufficient cpu · 2 …`."""
+        """Two texts: the first reason in `decisive`, and a list of all its reasons, as `5 nodes: 3 Insufficient cpu · 2
+        …`.
+        """
         if self._summary is None:
             listed = " · ".join([f"{count:,} {reason}" for reason, count in self.decisive.items()])
             self._summary = next(iter(self.decisive), ""), f"{self.n:,} node{'' if self.n == 1 else 's'}: {listed}"
@@ -89,8 +93,9 @@ class FitRecord:
 
     @property
     def clause(self) -> str:
-        """The fixed words of Volcano's message, which tools match on. The numbers are left out, because they go
-        stale.
+        """Volcano's message without its counts of nodes, such as "suitable nodes are unavailable".
+
+        Tools match on these words. The counts are left out because they go stale.
         """
         return self.base or "suitable nodes are unavailable"
 

@@ -1,7 +1,7 @@
 """The wording of the reasons why jobs wait.
 
 Each message has a code and a sentence. If the sentence has facts that go stale, the message also has a brief form
-without them. Calling a message with its facts returns a `Why`. Common facts are:
+without them. Calling a message with a keyword argument for each placeholder returns a `Why`. Common placeholders are:
 
 - `who`: "this gang", "this pod" or "one more pod".
 - `where`: "" or a phrase such as " on the 4 nodes that it can use".
@@ -74,7 +74,10 @@ AWAITS_OPERATOR: Final = Message(
 # ---------------------------------------------------------------- nodes, even when they are empty
 
 WITHOUT_VERDICT: Final[dict[Message, str]] = {}
-"""For each `_never` message, its wording without "it can never start", for a job that new nodes may still help."""
+"""For each message that ends with "it can never start as it is", the wording without that ending.
+
+That wording is used if an autoscaler may still add nodes that suit the job.
+"""
 
 
 def _never(misfit: str) -> Message:

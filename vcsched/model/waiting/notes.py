@@ -16,11 +16,14 @@ def _without_numbers(sentence: str) -> str:
 
 
 class Message:
-    """The template of a reason or a note about a pending job; see `messages`. Calling it with facts returns a `Why`.
+    """The template of a reason or a note about a pending job; see the module `messages`.
 
-    - `code`: the reason's code; "" for a note.
-    - `brief`: the text for pod conditions. A note with an empty `brief` is left out of them.
-    - `asks_no_nodes`: more nodes would not help, whatever the code says.
+    Calling it with a keyword argument for each placeholder returns a `Why`.
+
+    - `code`: the reason's code. It is "" for a note, which is a remark that accompanies a reason.
+    - `brief`: the text for pod conditions, without facts that go stale. A note with an empty `brief` is left out of pod
+      conditions.
+    - `asks_no_nodes`: if set, more nodes would not help the job, even if they usually do for this `code`.
     """
 
     def __init__(self, code: str, sentence: str, brief: str | None = None, *, asks_no_nodes: bool = False) -> None:
@@ -56,7 +59,8 @@ class Why:
     - `text`: Volcano's message for this case, if Volcano has one.
     - `message`, `facts`: for a built-in obstacle, the template and the values that were filled in. The template's brief
       form is then the `cause`.
-    - `context`: if only this changes, the PodGroup's condition is rewritten, but the pods' conditions are not.
+    - `context`: an extra key for detecting changes. If only this key changes, the PodGroup's condition is rewritten,
+      but the pods' conditions are not.
     - `remark`: has no effect.
     """
 
@@ -78,7 +82,9 @@ class Why:
 
     @property
     def obstacle(self) -> str:
-        """A key that identifies the obstacle. Reports are repeated when it changes."""
+        """A key that identifies the obstacle regardless of its numbers. The job's reason is reported again when the key
+        changes.
+        """
         return f"{self.stage}: {self.cause or _without_numbers(self.sentence)}"
 
     @property
@@ -93,7 +99,7 @@ class Why:
 
 
 class Invalid(NamedTuple):
-    """Why a job is invalid. It has the reason and message of spec 05 §3.1."""
+    """Why a job is invalid. It has Volcano's reason and message for the case (spec 05 §3.1)."""
 
     reason: str
     message: str
@@ -139,8 +145,11 @@ class PodReport(NamedTuple):
 
 @dataclass(slots=True)
 class WrittenCondition:
-    """The condition last written to a pod. `text` is the whole message; `obstacle` is None if another process wrote
-    it."""
+    """The PodScheduled condition that was last written to a pending pod.
+
+    `text` is the condition's whole message. `obstacle` is the key of the diagnosis behind it, or None if another
+    process wrote the condition.
+    """
 
     reason: str
     text: str

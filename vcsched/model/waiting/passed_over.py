@@ -1,7 +1,7 @@
 """The admitted jobs that allocate could not start, and the sum of their minimum resources.
 
-A full cluster has thousands of them, and admission needs their sum in every session. Only `Accounting` changes
-this state.
+A full cluster has thousands of such jobs, and admission needs their sum in every session, so the sum is kept up to
+date. Only `Accounting` changes this state.
 """
 
 from collections.abc import Mapping
@@ -52,7 +52,7 @@ class PassedOver:
             self.add(job)
 
     def asked_from(self, priority: int) -> dict[str, float]:
-        """Return the summed minima, by resource, of the jobs with at least this priority."""
+        """Return the total minimum resources, by name, of the passed-over jobs that have at least this priority."""
         if not self.is_counted:
             self.is_counted = True
             for job in self.jobs.values():

@@ -30,7 +30,7 @@ class BackOff(NamedTuple):
     at_once: int = 0
 
     def pause(self, cause: str, steady: float, times: int) -> Pause:
-        """Return the pause after so many failures in a row."""
+        """Return the pause after `times` failures in a row. The pause starts at the steady time `steady`."""
         doublings = min(times - self.at_once - 1, _MOST_DOUBLINGS)
         return Pause(
             cause, steady + (min(self.most_s, self.first_s * 2.0**doublings) if doublings >= 0 else 0.0), times

@@ -35,7 +35,10 @@ OVERRIDE: Final = f" (the annotation {KEEP_BROKEN_GANG}=false overrides this)"
 
 
 def after_toleration(tolerated_s: float) -> str:
-    """Return the remedy for a pod that may be force-deleted, but tolerates the outage for this long."""
+    """Return the advice to the user about a pod on a node that is down, if the pod tolerates the outage for a while.
+
+    The pod may be force-deleted, but the scheduler first waits for `tolerated_s` seconds, which may be infinity.
+    """
     sooner = f"{IF_HARMLESS}, delete the pod during the outage, and the scheduler force-deletes it"
     if tolerated_s == inf:
         again = "a replacement that tolerates all taints can be bound to that node again"
@@ -44,9 +47,9 @@ def after_toleration(tolerated_s: float) -> str:
 
 
 def with_deletion(remedy: str, tolerated_s: float) -> str:
-    """Return `remedy`, followed by the advice to delete the pod too.
+    """Extend `remedy`, the advice about a pod on a node that is down, with the advice to delete the pod too.
 
-    The advice explains that the pod tolerates the outage for `tolerated_s` seconds.
+    The added text explains that the pod tolerates the outage for `tolerated_s` seconds.
     """
     length = "without a limit" if tolerated_s == inf else f"for {wait_text(tolerated_s)}"
     return f"{remedy}; also delete the pod, which tolerates the outage {length}"

@@ -1,7 +1,8 @@
 """Volcano's messages about pending jobs and pods (spec 01 §3.9, 03 §15).
 
-Tools match on these texts, so they are exact: a short one, or with `whole` the entire message. vcsched's own sentence
-follows after a dash, and comes from `messages`.
+Tools match on these texts, so their wording is exactly Volcano's. With `whole=True`, a function returns Volcano's
+entire message, and otherwise only a short part of it. In a condition, vcsched's own sentence from `messages` follows
+after a dash.
 """
 
 from dataclasses import dataclass
@@ -84,6 +85,9 @@ def _tallies(minimum: int, unfit: int, counts: tuple[int, ...]) -> str:
 
 
 def gang_message(unready: int, job: Job, *, whole: bool) -> str:
-    """Return Volcano's message for PodGroup events and the `Unschedulable` condition."""
+    """Return Volcano's message for PodGroup events and the `Unschedulable` condition.
+
+    `unready` is the number of tasks to report as unschedulable. With `whole`, the text of `job_message` is appended.
+    """
     text = f"{unready}/{len(job.tasks)} tasks in gang unschedulable"
     return f"{text}: {job_message(job, whole=True)}" if whole else text

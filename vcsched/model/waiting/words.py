@@ -1,4 +1,4 @@
-"""How reasons write counts, times, resources and the names of other jobs."""
+"""Formats counts, times, resources and the names of other jobs for the messages that say why a job is pending."""
 
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final
@@ -52,7 +52,10 @@ def as_holder(other: Job, namespace: str) -> str:
 
 
 def named(other: Job, namespace: str) -> str:
-    """Return how to refer to a job in a message for a namespace. A job of another namespace is not named."""
+    """Return the words for the job `other` in a message to the users of `namespace`.
+
+    A job in the same namespace is called by its name. A job in another namespace is only "a job of queue ...".
+    """
     if other.namespace != namespace:
         return f"a job of queue {other.queue_name}"
     kind, name = kind_and_name(other)

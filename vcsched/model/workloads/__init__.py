@@ -1,1 +1,4 @@
-"""Which gang a pod belongs to by its owners, and the PodGroup of that gang. The scheduler and the history share it."""
+"""Finds a pod's gang from the pod's owners, and computes the PodGroup of that gang.
+
+Both the scheduler and the history use this package.
+"""

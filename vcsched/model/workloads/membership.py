@@ -29,13 +29,13 @@ _STEPS = frozenset(source.name for source in kinds.STEPS)
 
 @dataclass(slots=True)
 class Member:
-    """A pod's place in a derived gang.
+    """Says which derived gang a pod belongs to, and in which role.
 
-    - `origin`: the object that defines the gang. It is None if that object does not exist, or if pod labels define the
-      gang.
-    - `chain`: the objects that the gang inherits from, nearest first.
-    - `has_podgroup`: the pod stays in the PodGroup that it names. The objects in `chain` only fill in missing fields of
-      that PodGroup.
+    - `origin`: the workload that defines the gang, such as a JobSet. It is None if that object does not exist, or if
+      pod labels define the gang.
+    - `chain`: the objects from which the gang inherits settings such as its queue, nearest first.
+    - `has_podgroup`: if set, the pod stays in the Volcano PodGroup that it names. The objects in `chain` only fill in
+      missing fields of that PodGroup.
     - `owner`: the pod's controller, if that is of an unknown kind.
     """
 
@@ -53,7 +53,11 @@ def name_of(workload: Workload) -> Name:
 
 
 class Workloads:
-    """All workloads by name. `looked_up` collects the names that were asked for, whether they exist or not."""
+    """An index of the watched workloads, such as Jobs and JobSets, that finds the derived gang of a pod.
+
+    `looked_up` collects the name of every workload that a method has searched for, whether or not it exists. The caller
+    learns from this list which workloads a result depends on.
+    """
 
     def __init__(self, families: tuple[str, ...]) -> None:
         self.by_name: dict[Name, Workload] = {}
@@ -81,7 +85,8 @@ class Workloads:
                 del self._children[parent_of(workload)]
 
     def required_children(self, composite: Workload) -> list[Workload]:
-        """Return the child groups that belong to a composite group's gang.
+        """Return the child groups that must start together in a composite group, which is a Kubernetes group of
+        PodGroups.
 
         If the composite's minimum is N, these are its N oldest children.
         """
@@ -123,7 +128,7 @@ class Workloads:
         return found if found is not None and (not uid or found.metadata.uid == uid) else None
 
     def _chain(self, ref: Ref | None) -> list[Workload]:
-        """Return an owner and its controllers, upwards."""
+        """Return the workload that `ref` names, then its controller, then that controller's controller, and so on."""
         chain: list[Workload] = []
         while ref is not None and len(chain) < _DEEPEST and (found := self._find(*ref)) is not None:
             chain.append(found)
@@ -198,16 +203,17 @@ def parent_of(group: Workload) -> Name:
 
 
 def topology_of(chain: list[Workload]) -> dict[str, str]:
-    """Return the annotations with which owners ask for a topology."""
+    """Return the topology annotations of the workloads in `chain`. Where they disagree, the earlier workload counts."""
     stated = [each.metadata.annotations for each in reversed(chain)]
     return {key: text for annotations in stated for key, text in annotations.items() if key in _OF_OWNERS}
 
 
 def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own_job: bool) -> bool:
-    """Return whether deriving a gang for a pod would change anything, compared with the group that the pod has anyway.
+    """Return whether a pod needs a gang that is derived from its owner `origin`.
 
-    A gang that is formed by the annotation `group-min-member` is left alone, unless an owner asks for a topology, a
-    queue or a minimum run time.
+    Return False if the derived gang would be no different from the PodGroup that is generated for the pod anyway. For
+    example, a pod with the annotation `group-min-member` needs a derived gang only if an owner in `chain` asks for a
+    topology, a queue or a minimum run time.
     """
     given = pod.metadata.annotations
     if topology_of(chain) or any(each.note for each in chain):
@@ -242,8 +248,9 @@ def _of_labels(pod: Pod) -> Member | None:
 def _of_unknown_owner(pod: Pod) -> Member | None:
     """Return the gang membership of a pod whose controller is a custom resource of an unknown kind, or None.
 
-    The pods of such a controller need not be alike. So each step of a workflow is a job of its own. The pods of any
-    other controller form one job for each combination of queue and priority class.
+    The pods of such a controller need not be alike, so they are not simply put in one job. If the kind's name ends with
+    "Workflow", each pod is a step, and becomes a job of its own. The pods of any other controller form one job for each
+    combination of queue and priority class. Return None for such a pod if it names neither.
     """
     meta = pod.metadata
     owner = next((each for each in meta.owner_references if each.controller), None)

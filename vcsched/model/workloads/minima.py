@@ -1,4 +1,4 @@
-"""The minimum of each role of an owner's gang, at its present stage."""
+"""Computes how many pods of each role a derived gang needs now, given that its operator may create pods in stages."""
 
 from typing import TYPE_CHECKING
 
@@ -20,7 +20,11 @@ _NO_PODS = [0] * (STATUSES + 1)
 
 
 def roles_of(origin: Workload, tasks: list[Task]) -> list[Role]:
-    """Return an owner's roles, corrected by what the existing pods of one gang show."""
+    """Return the roles of the workload `origin`, corrected by what `tasks`, the existing pods of one gang, show.
+
+    For a LeaderWorkerSet, the number of workers comes from the pods' size annotation, because old replicas keep their
+    size during a rolling update. A role counts as finished once a role that must run after it has pods.
+    """
     roles = list(origin.roles)
     if origin.source == kinds.LEADER_WORKER_SET.name:  # during a rolling update, old replicas keep their size
         size = number_in(max(tasks, key=lambda task: task.created).pod.metadata.annotations.get(keys.LWS_SIZE))

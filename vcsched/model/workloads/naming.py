@@ -11,8 +11,9 @@ from vcsched.model.workloads.membership import Member
 def describe(derived: Derived, member: Member) -> None:
     """Fill in the kind, the name and the event subject of a derived gang.
 
-    All three come from the outermost owner that represents only this gang. A RayJob qualifies. A CronJob or Workflow
-    does not, since it can have many gangs.
+    All three come from the outermost owner that has no other gang than this one. So the gang of a RayJob's cluster is
+    named after the RayJob. But the gang of a CronJob's Job is named after the Job, because a CronJob, like a Workflow,
+    can have many gangs.
     """
     origin = member.origin
     source = kinds.BY_NAME.get(member.name[0])

@@ -26,7 +26,10 @@ _NOT_COPIED = (*kinds.MINIMUM_ANNOTATIONS, keys.QUEUE_NAME)
 
 
 class Obstacle(Exception):
-    """A gang cannot be derived; the text says why, and what to change."""
+    """Raised when the PodGroup of a derived gang cannot be computed. The text tells the user why, and what to change.
+
+    `is_missing` says that the cause is an object that does not exist.
+    """
 
     def __init__(self, text: str, *, is_missing: bool = False) -> None:
         super().__init__(text)
@@ -40,7 +43,8 @@ def described(workload: Workload) -> str:
 def leaves(workloads: Workloads, group: Workload, depth: int = 0) -> list[Workload]:
     """Return the Kubernetes PodGroups that make up the gang of `group`. Raises `Obstacle`.
 
-    For a plain group, that is the group itself. For a composite group, these are its required descendants.
+    For a plain PodGroup, the result has just that group. For a composite group, which is a group of groups, it has the
+    plain PodGroups among its required descendants.
     """
     if group.flaw:
         raise Obstacle(f"{described(group)}: {group.flaw}")
@@ -59,12 +63,19 @@ def leaves(workloads: Workloads, group: Workload, depth: int = 0) -> list[Worklo
 
 
 def chain_of(member: Member, groups: list[Workload]) -> list[Workload]:
-    """Return the objects that a gang inherits from, nearest first. `groups` are its `leaves`, if any."""
+    """Return the objects from which a derived gang inherits annotations and settings, nearest first.
+
+    `groups` are the Kubernetes PodGroups that make up the gang (see `leaves`), if there are any.
+    """
     return [*groups, *member.chain] if len(groups) == 1 else member.chain
 
 
 def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], default_queue: str) -> PodGroup:
-    """Return the PodGroup of a job with these existing pods. `groups` are its `leaves`, if any. Raises `Obstacle`."""
+    """Compute the Volcano PodGroup of a derived gang from its workloads and `tasks`, its existing pods. Raises
+    `Obstacle`.
+
+    `groups` are the Kubernetes PodGroups that make up the gang (see `leaves`), if there are any.
+    """
     origin = member.origin
     source = kinds.BY_NAME.get(member.name[0])
     if origin is None and source is not None:
@@ -128,7 +139,11 @@ def is_of_operator(group: PodGroup) -> bool:
 
 
 def completed(group: PodGroup, job: Job, tasks: list[Task], member: Member) -> PodGroup:
-    """Return an operator's PodGroup with its owner's topology, and the minima of its stages. Raises `Obstacle`."""
+    """Return a copy of a PodGroup that an operator has created, completed from the workload that owns its pods.
+
+    The copy gets the workload's topology request. If the workload creates its pods in stages, the copy also gets the
+    minima of the present stage. Raises `Obstacle`.
+    """
     meta, spec, origin = group.metadata, group.spec, member.origin
     if origin is not None and origin.is_staged and follows_roles(origin, member.chain, tasks):
         minimum, roles = _of_owner(job, origin, member.chain, {}, tasks)
@@ -145,7 +160,10 @@ def _priority_class_of(tasks: list[Task]) -> str:
 
 
 def _number(meta: ObjectMeta, annotation: str, kind: str) -> int:
-    """Return the number in an annotation, 1 without it. Raises `Obstacle`: a typing error must not dissolve a gang."""
+    """Return the number of pods in an annotation, or 1 if the annotation is absent.
+
+    Raises `Obstacle` for an invalid number. Falling back to 1 would let a typing error start a gang's pods one by one.
+    """
     text = meta.annotations.get(annotation, "1")
     if (number := number_in(text)) is None:
         where = f"{kind} {meta.namespace}/{meta.name}: annotation {annotation}"
@@ -164,7 +182,11 @@ def _of_group(origin: Workload, groups: list[Workload], task: Task) -> tuple[int
 
 
 def _stated_minimum(origin: Workload, chain: list[Workload]) -> int | None:
-    """Return the minimum in an annotation of the origin or of its owners, or None. Raises `Obstacle`."""
+    """Return the gang minimum that a user has set in an annotation on the workload `origin`, or else on one of its
+    owners.
+
+    Return None if there is no such annotation. Raises `Obstacle` if it is invalid.
+    """
     for each in chain[chain.index(origin) :]:
         for annotation in kinds.MINIMUM_ANNOTATIONS:
             if annotation in each.metadata.annotations:
@@ -175,8 +197,9 @@ def _stated_minimum(origin: Workload, chain: list[Workload]) -> int | None:
 def follows_roles(origin: Workload, chain: list[Workload], tasks: list[Task]) -> bool:
     """Return whether a gang must reach the minimum of each role. Raises `Obstacle`.
 
-    Return False if a user has asked for fewer pods, or if the pods lack the role labels that are expected from the
-    operator.
+    Return False if an annotation sets a minimum below the workload's own, or if the pods have the annotation
+    `group-min-member`. Also return False if some pod has none of the workload's roles, for example because it lacks the
+    operator's role label.
     """
     names, said = {role.name for role in origin.roles}, _stated_minimum(origin, chain)
     if said is not None and said < origin.minimum:
@@ -187,7 +210,7 @@ def follows_roles(origin: Workload, chain: list[Workload], tasks: list[Task]) ->
 def _of_owner(
     job: Job, origin: Workload, chain: list[Workload], inherited: dict[str, str], tasks: list[Task]
 ) -> tuple[int, dict[str, int]]:
-    """Return the minimum of an owner's gang, and that of each role."""
+    """Return (minimum number of pods, minimum by role) for the gang that is derived from the workload `origin`."""
     youngest = max(tasks, key=lambda task: task.created).pod.metadata
     if keys.GROUP_MIN_MEMBER in youngest.annotations:
         return _number(youngest, keys.GROUP_MIN_MEMBER, "pod"), {}

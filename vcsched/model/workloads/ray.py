@@ -1,6 +1,7 @@
-"""What a RayCluster needs beyond a number of pods: its head, and whole replicas where these span several hosts.
+"""Adds two requirements of a RayCluster to its gang: the head pod, and complete replicas if these span several hosts.
 
-The PodGroup that KubeRay creates in its Volcano mode says neither, so the cache keeps a completed copy of it.
+The PodGroup that KubeRay creates in its Volcano mode states only a number of pods. So the cache keeps a copy of that
+PodGroup with these requirements added.
 """
 
 from typing import TYPE_CHECKING
@@ -21,7 +22,11 @@ if TYPE_CHECKING:
 
 
 def replica_policies(owner: Workload, tasks: Iterable[Task]) -> tuple[SubGroupPolicy, ...]:
-    """Return a sub-group policy for each worker group with multi-host replicas, if the cluster is elastic."""
+    """Return sub-group policies that make each multi-host replica of a RayCluster start whole.
+
+    There is one policy for each worker group with such replicas. None are needed if the cluster is not elastic, because
+    all its pods then start together anyway.
+    """
     if owner.size == owner.minimum:
         return ()
     labelled = {task.role for task in tasks if keys.RAY_REPLICA in task.pod.metadata.labels}

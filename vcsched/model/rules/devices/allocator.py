@@ -1,9 +1,11 @@
-"""The allocator: a depth-first search for devices on one node that satisfy all claims of a pod (spec 06 §2.17).
+"""The DRA allocator: a depth-first search for devices on one node that satisfy all claims of a pod (spec 06 §2.17).
 
-Claims, requests, alternatives and devices are tried in the order that kube-scheduler uses, so both choose the same
-devices. The first free devices nearly always satisfy the claims. If they do not, a thorough search backtracks within
-the bounds of `pruning`, and is given up after a number of steps. The allocator changes no state: the caller records the
-result as used.
+Claims, requests, alternatives and devices are tried in kube-scheduler's order, so both schedulers choose the same
+devices. A quick search first takes the first free devices, which nearly always works. If it fails, a *thorough* search
+follows. That search backtracks, skips the choices that the module `pruning` rules out, and gives up after a limited
+number of steps.
+
+The allocator changes no state. The caller must record the chosen devices as used.
 """
 
 from collections.abc import Mapping, Sequence
@@ -21,7 +23,10 @@ if TYPE_CHECKING:
     from vcsched.model.rules.devices.requests import Class, Option, Spec
 
 STEPS = 20_000
-"""The most devices that one thorough search looks at, beyond `PASSES` passes over the candidates of each request."""
+"""The most steps that one thorough search may take. A step is one look at one device.
+
+On top of this limit, the search may look `PASSES` times at each candidate device of each request.
+"""
 PASSES = 4
 LONG_SEARCHES, FEW_STEPS = 3, 100
 
@@ -32,7 +37,11 @@ _UNUSED = Usage()
 
 
 class Pick(NamedTuple):
-    """One allocated device. `share` is None unless the device allows several allocations."""
+    """One device that the allocator has chosen, with the `option` of the device request that it serves.
+
+    `share` is the capacity that the allocation consumes of a device that allows several allocations. It is None for any
+    other device.
+    """
 
     option: Option
     device: Device
@@ -44,17 +53,20 @@ class AllocationError(Exception):
 
 
 class TooManyStepsError(AllocationError):
-    """The search was given up."""
+    """Raised when the search for devices gives up because it has used all its steps."""
 
 
 class _DeadEndError(Exception):
-    """The first free devices do not satisfy the claims."""
+    """Raised by the quick search when the first free devices do not satisfy the claims, so that backtracking is
+    needed.
+    """
 
 
 class Allowance:
-    """A budget of steps that a series of searches shares.
+    """A budget of search steps that the searches for the same claims on many nodes share.
 
-    Each search adds `FEW_STEPS` to the budget, and may spend at most `STEPS`.
+    The budget starts with enough for `LONG_SEARCHES` searches of full length, and each search adds `FEW_STEPS`. So a
+    claim that is hard to solve cannot cost a long search on every node.
     """
 
     __slots__ = ("left",)
@@ -72,9 +84,11 @@ def allocate(
     steps: int = STEPS,
     allowance: Allowance | None = None,
 ) -> list[list[Pick]] | None:
-    """Return the devices for each claim, or None if there are not enough. Raises `AllocationError`.
+    """Choose devices on one node for the claims `specs`. Return a list of picks for each claim, or None if they do not
+    fit.
 
-    All classes must exist. With `as_if_empty`, existing allocations are ignored.
+    `site` has the devices that the node can use. `classes` must have every DeviceClass that the claims name. With
+    `as_if_empty`, existing allocations are ignored. Raises `AllocationError`.
     """
     if allowance is not None:
         allowance.left = min(allowance.left + FEW_STEPS, LONG_SEARCHES * STEPS)
@@ -120,8 +134,10 @@ class _Search:
         self._values: dict[tuple[int, int], list[DeviceAttribute | None]] = {}  # by claim and constraint
 
     def run(self) -> bool:
-        """Return whether all requests can be satisfied, and fill `picks`. Unless the search is thorough, raise
-        `_DeadEndError` where a choice would have to be revised.
+        """Return whether all device requests can be satisfied, and store the chosen devices in `picks`.
+
+        Called directly, this method does not backtrack, and raises `_DeadEndError` where it would have to.
+        `run_thoroughly` calls it with backtracking turned on.
         """
         for spec in self._specs:
             for option in spec.options:
@@ -130,7 +146,10 @@ class _Search:
         return self._request(0)
 
     def run_thoroughly(self) -> bool:
-        """Search with backtracking, unless some request cannot be satisfied even by itself."""
+        """Search with backtracking, and return whether all device requests can be satisfied.
+
+        Return False without a search if some request could not be satisfied even if it were the only one.
+        """
         self._equal = equal_requests(self._requests)
         for number, (claim, options) in enumerate(self._requests):
             is_possible = False
@@ -176,9 +195,10 @@ class _Search:
         return found
 
     def _candidates(self, claim: int, option: Option, enough: int) -> tuple[list[Device], str]:
-        """Return up to `enough` free devices that the selectors accept, and the error of a selector, if any.
+        """Return (up to `enough` free devices that `option` can use, the error of a selector or "").
 
-        The list ends at the device that caused the error. The error matters only if the listed devices are too few.
+        If `enough` is -1, all such devices are returned. If a selector fails on a device, the list has only the devices
+        before that one. The error matters only if these are too few.
         """
         found: list[Device] = []
         holders = self._holders
@@ -203,9 +223,10 @@ class _Search:
         return found, ""
 
     def _viable(self, number: int, option: Option, count: int) -> tuple[list[Device], int]:
-        """Return the devices that request `number` may still get, and how many of them must be left for later requests.
+        """Return (the devices that request `number` may still get, how many of them it must leave for later requests).
 
-        Only the later requests that are interchangeable with this one count (see `EqualRequests`).
+        Devices are left only for the later requests that could swap their devices with this request (see
+        `EqualRequests`). The list is empty if there are too few devices.
         """
         claim, equal = self._requests[number][0], self._equal[number]
         devices = self._matching(claim, option)
@@ -234,9 +255,9 @@ class _Search:
         return self._free[option][0]
 
     def _leaves_enough(self, number: int, option: Option) -> bool:
-        """Return whether the claim's later requests can still be served after the picks for request `number`.
+        """Return whether the devices picked for request `number` leave enough for the later requests of the same claim.
 
-        Only the requests that share a constraint with `option` are checked.
+        This is a quick look ahead, which checks only the requests that share a constraint with `option`.
         """
         claim = self._requests[number][0]
         for later in range(number + 2, len(self._requests)) if self._equal and option.constraints else ():
@@ -311,7 +332,7 @@ class _Search:
         return False
 
     def _beside(self, claim: int, option: Option, devices: list[Device]) -> list[Device]:
-        """Return the devices that the claim's constraints allow together with the ones already picked."""
+        """Return the `devices` that meet the claim's constraints, given the devices that are already picked."""
         if not option.constraints:
             return devices
         self._spend(len(devices) if self._equal else 0)
@@ -338,7 +359,7 @@ class _Search:
     # ------------------------------------------------------------------ one device
 
     def _take(self, claim: int, option: Option, device: Device) -> bool:
-        """Pick a free device if it fits."""
+        """Add a free device to the claim's picks if it `_fits`. Return whether it was added."""
         self._spend(1)
         if not self._fits(claim, option, device):
             return False

@@ -1,4 +1,6 @@
-"""Amounts of device capacities and counters, as exact integers in thousandths, and the resources that count devices."""
+"""Converts the quantities of DRA devices to integers in thousandths, and names the resources that count such
+devices.
+"""
 
 import math
 from functools import lru_cache
@@ -31,7 +33,10 @@ def text(thousandths: int) -> str:
 
 
 def resource_of(class_name: str, dimension: str = "") -> str:
-    """Return the resource that counts the devices of a class, or one of their capacities (spec 05 §10.1)."""
+    """Return the name of the resource that counts the devices of a DeviceClass: `deviceclass/<class>` (spec 05 §10.1).
+
+    With a `dimension`, such as "memory", return the resource for that capacity: `memory.deviceclass/<class>`.
+    """
     return f"{dimension}.{DEVICE_CLASS_PREFIX}{class_name}" if dimension else DEVICE_CLASS_PREFIX + class_name
 
 

@@ -19,16 +19,22 @@ MOST_CONSUMERS = 256
 
 NO_STATUS = ResourceClaimStatus()
 OFF, VISIBLE, HIDDEN = range(3)
-"""The placement of a pod with claims: on no node, on a node, or on a node but hidden from filters because it is being
-evicted.
+"""Where a pod with ResourceClaims is, as stored in `PodClaims.seat`.
+
+- `OFF`: on no node.
+- `VISIBLE`: on a node.
+- `HIDDEN`: on a node, but filters ignore the pod because the session is evicting it.
 """
 
 type Allocated = tuple[tuple[Pool, str, Share | None], ...]
-"""Allocated devices by pool and name, each with its share unless it is exclusive."""
+"""The devices of one claim, as (pool, device name, consumed capacities). The last item is None for exclusive use."""
 
 
 class Choice:
-    """Devices that were picked for a claim on a node, until the claim's status shows an allocation."""
+    """The devices that the scheduler has picked for a claim on a node.
+
+    The choice stands in for the allocation until the claim's status shows one.
+    """
 
     __slots__ = ("held", "node_name", "picks")
 
@@ -45,7 +51,8 @@ class ResourceClaim:
     - `allocated`: the devices in the claim's status.
     - `held`: the devices that currently count as used in their pools.
     - `holders`: the uids of the claim's pods that have a node and are not bound yet.
-    - `visible`, `hidden`: how many of the claim's pods on nodes are visible to filters, and hidden as victims.
+    - `visible`, `hidden`: the claim's pods on nodes, as two counts. Filters ignore the `hidden` pods, because the
+      session is evicting them.
     - `awaited`: how many pipelined pods wait for the claim to be deallocated. No new pod may use it meanwhile.
     """
 
@@ -100,7 +107,7 @@ class ResourceClaim:
 class PodClaims:
     """The ResourceClaims of one pod.
 
-    - `basis`: the inputs from which this object was built.
+    - `basis`: the result of `Devices.basis` for the pod. If that result changes, this object must be rebuilt.
     - `unresolved`: the name of an entry of `spec.resourceClaims` whose claim has not been created yet, or "".
     - `backed`: the pod's extended resources that a device class backs. The scheduler makes a claim for them, and adds
       it to `claims` once its devices are chosen.
@@ -118,9 +125,7 @@ class PodClaims:
 
     @property
     def is_shared(self) -> bool:
-        """Whether another pod uses one of these claims, so that the other pod's node can restrict where this pod may
-        go.
-        """
+        """Whether another pod uses one of these claims. If so, placing that pod can restrict the nodes for this pod."""
         return any(len(claim.users) > 1 for claim in self.claims)
 
 

@@ -1,4 +1,7 @@
-"""A count of the work that selectors and backtracking have done. Callers measure its increase."""
+"""Counts the work that device selectors and the DRA allocator have done.
+
+To measure an operation, read `EFFORT` before and after it.
+"""
 
 STEP = 250
 """The cost of one allocator step, in the units of a selector's cost."""

@@ -1,8 +1,8 @@
 """Builds the claim that the scheduler makes for a pod whose extended resources are backed by a DeviceClass.
 
-Each container gets devices of its own. An init container that is not a sidecar reuses the devices of later containers.
-If those are too few, all such init containers share one further request for the rest. The names are the same as in
-kube-scheduler.
+Each regular container and each sidecar gets devices of its own. The other init containers end before later containers
+start, so they reuse the devices of the later containers. If that is not enough, the claim gets one more request, which
+these init containers share. Requests are named as in kube-scheduler.
 """
 
 from typing import TYPE_CHECKING, NamedTuple
@@ -15,10 +15,10 @@ if TYPE_CHECKING:
 
 
 class Backed(NamedTuple):
-    """What a pod needs for one extended resource.
+    """The device requests that a pod needs for one extended resource that a DeviceClass backs.
 
     - `requests`: (request name, number of devices) pairs.
-    - `users`: (container name, request name) pairs.
+    - `users`: (container name, request name) pairs, which say whose devices each container gets.
     """
 
     resource: str

@@ -1,6 +1,7 @@
 """Pools: the devices that a driver publishes in ResourceSlices, and how much of them is allocated (spec 07 §12).
 
-Only the slices of a pool's newest generation count, and its devices can be allocated only when all of them are there.
+Only the slices of a pool's newest generation count. The pool's devices can be allocated only once all slices of that
+generation have arrived.
 """
 
 from collections import Counter
@@ -24,17 +25,21 @@ if TYPE_CHECKING:
     from vcsched.model.rules.node_affinity import NodeRule
 
 CounterName = tuple[str, str]
-"""A counter set, and a counter in it."""
+"""Identifies one of a pool's shared counters, as (name of the counter set, name of the counter)."""
 
 Share = tuple[tuple[str, int], ...]
-"""What one allocation consumes of the capacities of a device that allows several, sorted by name."""
+"""The part of a shared device that one allocation consumes, as (capacity name, amount) pairs sorted by name."""
 
 INCOMPLETE = "is being updated"
 _UNREAD = DeviceAttribute()
 
 
 class Scope(NamedTuple):
-    """The nodes that can use a device: one by name, those of a selector, or all if neither is set."""
+    """The nodes that can use a device.
+
+    That is the node `node_name` if it is set, or else the nodes that match `selector`, or else all nodes. `rule` is the
+    compiled `selector`.
+    """
 
     node_name: str
     selector: NodeSelector | None
@@ -49,7 +54,8 @@ class Device:
 
     - `counters`: what the device takes of the pool's shared counters while it is allocated.
     - `taints`: the device's taints from its slice and from DeviceTaintRules.
-    - `skipped`: the calls to the device's driver that the kubelet must leave out.
+    - `skipped`: the slice's `skipNodeOperations`, which are the calls to the device's driver that the kubelet must
+      leave out.
     """
 
     __slots__ = ("__weakref__", "counters", "driver", "name", "obj", "pool", "scope", "skipped", "taints")
@@ -74,8 +80,8 @@ class Device:
     def attribute(self, name: str) -> DeviceAttribute | None:
         """Return the value of an attribute, given its qualified name.
 
-        A driver may publish the attributes of its own domain without the domain prefix. An attribute whose value is a
-        list counts as absent, because lists are not parsed and would all seem equal.
+        A driver may publish the attributes of its own domain without the domain prefix. Return None if the device lacks
+        the attribute. Also return None if the value is a list: lists are not parsed, so any two would compare as equal.
         """
         domain, _, identifier = name.partition("/")
         attributes = self.obj.attributes
@@ -83,7 +89,11 @@ class Device:
         return None if found == _UNREAD else found
 
     def share_for(self, requests: Mapping[str, int]) -> Share | None:
-        """Return what a request consumes of each capacity, or None if the device could never serve it."""
+        """Return how much of each of the device's capacities an allocation would consume.
+
+        `requests` has the requested amounts by capacity name. Return None if even the unused device could not serve
+        them.
+        """
         capacities = self.obj.capacity
         if not requests.keys() <= capacities.keys():
             return None
@@ -135,7 +145,10 @@ class Usage:
         return bool(self.taken or self.shares)
 
     def add(self, name: str, share: Share | None, sign: int) -> None:
-        """Count an allocation of a device (`sign` 1), or take it back (-1). Without a share it is exclusive."""
+        """Count an allocation of the device `name` (`sign` is 1), or stop counting it (`sign` is -1).
+
+        `share` is the capacity that the allocation consumes, or None if it takes the device exclusively.
+        """
         counts = self.taken if share is None else self.shares
         if count := counts.pop(name, 0) + sign:
             counts[name] = count
@@ -169,7 +182,7 @@ class Pool:
         return f"{self.driver}/{self.name}"
 
     def read(self) -> None:
-        """Recompute everything from `slices`."""
+        """Rebuild the pool's devices, counters and `flaw` from its ResourceSlices in `slices`."""
         newest = max([spec.pool.generation for spec in self.slices.values()], default=0)
         current = [spec for _, spec in sorted(self.slices.items()) if spec.pool.generation == newest]
         self.devices: list[Device] = []
@@ -190,7 +203,9 @@ class Pool:
         self.flaw = self.flaw or self._inconsistency(current)
 
     def is_selected_by(self, rule: TaintRuleSpec) -> bool:
-        """Return whether a DeviceTaintRule can apply to devices of this pool. One without a selector cannot."""
+        """Return whether a DeviceTaintRule can apply to devices of this pool. A rule without a selector applies to no
+        pool.
+        """
         chosen = rule.device_selector
         return chosen is not None and chosen.driver in (None, self.driver) and chosen.pool in (None, self.name)
 

@@ -1,4 +1,7 @@
-"""Bounds for the allocator's backtracking. They rule out only choices that cannot be part of the first solution."""
+"""Rules that let the DRA allocator skip choices of devices while it backtracks.
+
+They only save time. The allocator finds the same solution as it would without them.
+"""
 
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
@@ -12,13 +15,14 @@ if TYPE_CHECKING:
 
 
 class EqualRequests(NamedTuple):
-    """Describes where one device request stands among the requests that are interchangeable with it.
+    """Links a device request to the other requests of the pod that are interchangeable with it.
 
-    Requests are interchangeable if they could swap their devices, and no device is shared. The search gives such
-    requests their devices in ascending order, as the first solution always has them.
+    Two requests are interchangeable if they could swap their devices, and none of these devices allows several
+    allocations. Trying both orders would be wasted work. So the search gives an earlier request the earlier devices, as
+    a search without this shortcut would also do.
 
-    - `previous`: the number of the nearest earlier interchangeable request, or -1.
-    - `later`: how many devices all later interchangeable requests need.
+    - `previous`: the index of the nearest earlier interchangeable request, or -1.
+    - `later`: how many devices all later interchangeable requests need together.
     """
 
     previous: int
@@ -62,7 +66,11 @@ def by_attribute(devices: list[Device], name: str) -> dict[DeviceAttribute | Non
 
 
 def within_constraints(devices: list[Device], constraints: Sequence[DeviceConstraint], count: int) -> list[Device]:
-    """Return the `devices` that could be among `count` devices which together meet all `constraints`."""
+    """Return `devices` without those that cannot be in any set of `count` devices that meets all `constraints`.
+
+    For example, under `matchAttribute` a device is dropped if fewer than `count` devices have its value. The result is
+    empty if fewer than `count` devices remain.
+    """
     for constraint in constraints:
         values = [device.attribute(constraint.match_attribute or constraint.distinct_attribute) for device in devices]
         sizes = Counter(values)

@@ -1,4 +1,4 @@
-"""What a ResourceClaim asks for and what a DeviceClass selects, read once for all objects with the same spec."""
+"""The parsed forms of ResourceClaim specs and DeviceClasses. Claims with equal specs share one parsed `Spec`."""
 
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
@@ -25,7 +25,10 @@ MOST_DEVICES = 32
 """The API server's limit for the devices of one allocation."""
 
 MOST_ALTERNATIVES = 8
-"""The limit for `firstAvailable`. The first alternative scores this much, and each later one less."""
+"""The most entries that a request's `firstAvailable` may have.
+
+This is also the score of the first entry. Each later entry scores one less than the entry before it.
+"""
 
 LONGEST_SELECTORS = 32 * 1024
 """The limit for the characters of all selectors of a claim, which bounds the time to compile them."""
@@ -50,7 +53,7 @@ class Class:
         return _flaw_of(self.selectors)
 
     def result(self, device: Device) -> bool | str:
-        """Return whether a device is of this class, or the error of a selector."""
+        """Return whether a device is of this class. If a selector of the class fails, return the error text instead."""
         return result_of(self.selectors, device, self.budget)
 
 
@@ -122,13 +125,15 @@ class Option:
         return _flaw_of(self.selectors)
 
     def result(self, device: Device) -> bool | str:
-        """Return whether the option's own selectors accept a device, or the error of one."""
+        """Return whether the option's own selectors accept a device. If a selector fails, return the error text
+        instead.
+        """
         if self.joined is not None and isinstance(result := self.joined.result(device, self.budget), bool):
             return result
         return result_of(self.selectors, device, self.budget)
 
     def tolerates(self, device: Device) -> bool:
-        """Return whether the option tolerates all taints of a device that keep others away."""
+        """Return whether the option tolerates all of a device's NoSchedule and NoExecute taints."""
         taints = [taint for taint in device.taints if taint.effect in _BLOCKING]
         return all(any(_tolerates(each, taint) for each in self.obj.tolerations) for taint in taints)
 
@@ -171,7 +176,9 @@ class Spec:
 
     @property
     def flaw(self) -> str:
-        """Why no node can satisfy the claim, whatever classes and devices there are, or ""."""
+        """What is invalid or unsupported in the claim's spec, or "". With such a flaw, no node can ever satisfy the
+        claim.
+        """
         if self.obj.unknown_fields is not msgspec.UNSET and self.obj.unknown_fields:
             return f"{self.obj.unknown_fields[0]} is not supported by this scheduler"
         for request, options in zip(self.obj.requests, self.requests, strict=False):

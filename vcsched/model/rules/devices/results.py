@@ -1,4 +1,4 @@
-"""The `status.allocation` of a claim, made from the devices that the allocator picked, and the state of its binding."""
+"""Builds a claim's `status.allocation` from the devices that the allocator picked, and reads its binding conditions."""
 
 import uuid
 from collections.abc import Mapping, Sequence
@@ -19,7 +19,10 @@ Raw = dict[str, Any]
 
 
 def node_selector(picks: Sequence[Pick], node_name: str) -> NodeSelector | None:
-    """Return the nodes that can use all these devices, which were picked for one node; None for all nodes."""
+    """Return a selector for the nodes that can use all devices in `picks`; None if every node can.
+
+    `node_name` is the node for which the devices were picked.
+    """
     labels: dict[NodeSelectorRequirement, None] = {}
     fields: dict[NodeSelectorRequirement, None] = {}
     for _, device, _ in picks:
@@ -35,7 +38,10 @@ def node_selector(picks: Sequence[Pick], node_name: str) -> NodeSelector | None:
 
 
 def allocation(spec: Spec, picks: Sequence[Pick], node_name: str, classes: Mapping[str, Class]) -> Raw:
-    """Return the allocation as the API server takes it, with the configuration of the classes and of the claim."""
+    """Return a claim's `status.allocation` for the picked devices, as JSON data for the API server.
+
+    It includes the driver configuration from the DeviceClasses and from the claim.
+    """
     devices: Raw = {"results": [_result(pick) for pick in picks]}
     if config := _config(spec, picks, classes):
         devices["config"] = config
@@ -62,7 +68,10 @@ def _result(pick: Pick) -> Raw:
 
 
 def _config(spec: Spec, picks: Sequence[Pick], classes: Mapping[str, Class]) -> list[Raw]:
-    """Return the opaque configuration that applies to the chosen alternatives: that of classes first."""
+    """Return the allocation's `devices.config`: the opaque driver configuration that applies to the picked devices.
+
+    The entries from DeviceClasses come before those from the claim.
+    """
     by_class: dict[str, list[str]] = {}
     for option in dict.fromkeys(pick.option for pick in picks):
         by_class.setdefault(option.class_name, []).append(option.name)

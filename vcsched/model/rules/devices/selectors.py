@@ -21,7 +21,10 @@ LONGEST = 10 * 1024
 """The API server's limit for the length of an expression."""
 
 ALLOWANCE, PER_DEVICE = 40_000_000, 20_000
-"""All selectors of a claim or class may cost this much together, plus `PER_DEVICE` for each device that they run on."""
+"""The cost budget that all selectors of one claim or class share.
+
+It starts at `ALLOWANCE`, and grows by `PER_DEVICE` for each device on which the selectors are evaluated.
+"""
 
 FEW = 4
 MOST_KINDS = 200_000
@@ -44,7 +47,10 @@ class Budget:
         self._devices: WeakSet[Device] = WeakSet()
 
     def allows(self, device: Device) -> bool:
-        """Return whether another evaluation may start."""
+        """Return whether the budget allows one more evaluation of a selector on `device`.
+
+        The first call for each device increases the budget by `PER_DEVICE`.
+        """
         if device not in self._devices:
             self._devices.add(device)
             self.left += PER_DEVICE
@@ -52,10 +58,12 @@ class Budget:
 
 
 class Selector:
-    """One expression. `flaw` says why it cannot be used, or is "". `evaluations` counts the runs of the expression.
+    """A device selector: one CEL expression, with a cache of its results.
 
-    Cache of results. Key: the device's driver and the values that the expression reads. Value: whether it matches, or
-    the error. A key contains all inputs, so entries never go stale.
+    `flaw` says why the expression cannot be used, or is "". `evaluations` counts how often it has been run.
+
+    The cache's key is the device's driver and the values that the expression reads. The cached value is whether the
+    device matches, or the error text. A key contains all inputs, so entries never go stale.
     """
 
     __slots__ = ("__weakref__", "_program", "_results", "evaluations", "flaw", "text")
@@ -135,10 +143,11 @@ def selector(expression: str) -> Selector:
 
 
 def joined(selectors: tuple[Selector, ...]) -> Selector | None:
-    """Combine many selectors into one by AND, since starting the runtime costs more than a usual expression.
+    """Return one selector that matches a device if all `selectors` do, or None if they should be evaluated separately.
 
-    Return None if any selector is invalid. Also return None for only a few selectors, whose results are better cached
-    separately.
+    One evaluation is faster than many, because starting the CEL runtime costs more than a usual expression. The result
+    is None if any selector is invalid. It is also None for up to `FEW` selectors, whose results are better cached one
+    by one.
     """
     if len(selectors) <= FEW or any(each.flaw for each in selectors):
         return None

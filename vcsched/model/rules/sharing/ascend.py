@@ -1,4 +1,8 @@
-"""Ascend NPUs through HAMi's device plugin: by template, or by memory and cores with hami-core (spec 07 §10)."""
+"""Shares Ascend NPUs through HAMi's device plugin (spec 07 §10).
+
+A container gets a fixed slice of a card, called a template. In the mode `hami-core`, it gets the memory and cores that
+it requests instead.
+"""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -157,7 +161,9 @@ class Ascend(Kind):
 
     @override
     def select(self, candidates: list[Candidate], count: int, cards: Cards) -> list[Candidate]:
-        """Take cards from the network with the most candidates first."""
+        """Return `count` of the candidate cards, preferring the cards of the NPU network (`NetworkID`) with most
+        candidates.
+        """
         sizes = Counter(cards[each.position].network for each in candidates)
         order = {network: place for place, (network, _) in enumerate(sizes.most_common())}
         return sorted(candidates, key=lambda each: order[cards[each.position].network])[:count]

@@ -1,4 +1,4 @@
-"""The values of shared devices: cards, their use, what a pod requests and what it is granted."""
+"""Data types for shared GPUs and NPUs: cards, their usage, what a pod requests of them, and what it is granted."""
 
 from collections.abc import Callable
 from typing import Final, NamedTuple
@@ -21,8 +21,9 @@ class Geometry(NamedTuple):
 
 
 class Card(NamedTuple):
-    """The properties of one GPU or NPU. The card's id is left out, so that equal nodes have equal cards. `slots` is how
-    many containers may share it.
+    """The properties of one GPU or NPU. `slots` is how many containers may share it.
+
+    The card's id is not included, so that nodes with the same hardware have equal cards and can share cached results.
     """
 
     model: str
@@ -60,8 +61,10 @@ class ContainerRequest(NamedTuple):
 class Request(NamedTuple):
     """What a pod requests of one kind of shared device.
 
+    - `parts`: the request of each container that needs cards.
     - `marks`: tags that keep pods apart. Two pods with a common mark never share a card.
-    - `is_optional`: the pod may also run on a node whose device plugin hands out whole devices by itself.
+    - `is_optional`: the pod may also run on a node that registers no cards for sharing. The device plugin there hands
+      out whole devices by itself.
     """
 
     kind: str
@@ -83,9 +86,10 @@ class Request(NamedTuple):
 class Grant(NamedTuple):
     """The share of one card that is granted to a container.
 
-    - `part`: the container's position in the pod.
-    - `label`: the MIG slot or the template of the share.
-    - `requested`: the memory that the container asked for. Some protocols write this amount to the pod.
+    - `part`: the container's index among the pod's regular containers.
+    - `label`: the name of the MIG instance or the vNPU template that the container gets, or "".
+    - `requested`: the memory that the container asked for. The annotations for some device plugins have this amount in
+      place of `memory`.
     """
 
     part: int
@@ -97,7 +101,9 @@ class Grant(NamedTuple):
 
 
 class Use(NamedTuple):
-    """The sum of the grants on one card."""
+    """The usage of one card: how many containers have a share of it, and the memory and cores that they hold
+    together.
+    """
 
     containers: int = 0
     memory: int = 0
@@ -105,7 +111,7 @@ class Use(NamedTuple):
     marks: frozenset[str] = NO_MARKS
 
     def plus(self, grant: Grant) -> Use:
-        """Return the use with one more grant."""
+        """Return the card's usage after `grant` is added to it."""
         marks = self.marks | grant.marks if grant.marks else self.marks
         return Use(self.containers + 1, self.memory + grant.memory, self.cores + grant.cores, marks)
 
@@ -115,9 +121,9 @@ UNUSED: Final = Use()
 Cards = tuple[Card, ...]
 Uses = tuple[Use, ...]
 Picks = tuple[tuple[int, Grant], ...]
-"""Grants with the positions of their cards on the node."""
+"""The shares of cards chosen for a pod, as (index of the card on its node, grant) pairs."""
 Shares = tuple[tuple[str, Grant], ...]
-"""Grants with the ids of their cards."""
+"""The shares of cards that a pod holds, as (card id, grant) pairs."""
 Cost = Callable[[Card, Use, Grant], float]
 """A function that ranks the cards that could take a grant; the card with the lowest cost is chosen."""
 
@@ -130,7 +136,7 @@ class CardAssignment(NamedTuple):
 
 
 def with_picks(uses: Uses, picks: Picks) -> Uses:
-    """Return the uses of a node's cards after some grants."""
+    """Return `uses`, the usage of each card of a node, with the grants in `picks` added."""
     after = list(uses)
     for position, grant in picks:
         after[position] = after[position].plus(grant)

@@ -1,4 +1,4 @@
-"""A kind of shared device, and the selection of cards that all kinds have in common (spec 07 §8.3)."""
+"""The base class `Kind` for the device plugins that share cards, with their common choice of cards (spec 07 §8.3)."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar, NamedTuple
@@ -31,7 +31,10 @@ Maps = Mapping[MapKey, Mapping[str, str]]
 
 
 class Candidate(NamedTuple):
-    """A card that could take a grant; the lowest `rank` is preferred."""
+    """A card that has enough free capacity for a container. The candidate with the lowest `rank` is preferred.
+
+    `position` is the card's index on its node, and `grant` is the share that the container would get.
+    """
 
     rank: tuple[Any, ...]
     position: int
@@ -51,11 +54,14 @@ class Kind:
     shares_within_pod: ClassVar[bool] = True
     """Whether two containers of a pod may get the same card."""
     shows_grants: ClassVar[bool] = False
-    """Whether a queue's status shows the granted amounts even if `chargesRequests` is set."""
+    """Whether a queue's status always shows the card memory and cores that pods were granted.
+
+    This matters only with the compatibility switch `chargesRequests`, under which pods are charged what they request.
+    """
     serves_several: ClassVar[bool] = False
     """Whether the device plugin can serve more than one container of a pod."""
     reads_lock: ClassVar[bool] = False
-    """Whether the device plugin finds the pod by its name in the node lock."""
+    """Whether the device plugin reads the name of the pod to serve from the node's lock annotation (see `lock`)."""
 
     name = ""
     resources: tuple[str, ...] = ()
@@ -66,7 +72,10 @@ class Kind:
     # ------------------------------------------------------------------ objects
 
     def registered(self, node: Node, maps: Maps) -> dict[str, Card]:
-        """Return the cards of a node by id, in the node's order. Raises `SharingError`."""
+        """Return the cards that the device plugin has registered on a node, by id, in the order of the registration.
+
+        `maps` has the contents of the ConfigMaps that `config_maps` names. Raises `SharingError`.
+        """
         raise NotImplementedError
 
     def config_maps(self, node: Node) -> tuple[MapKey, ...]:
@@ -74,8 +83,9 @@ class Kind:
         return ()
 
     def offered(self, cards: Cards) -> dict[str, int]:
-        """Return upper bounds on what `cards` offer of the resources that the kubelet does not advertise, by resource
-        name.
+        """Return the most that a node's `cards` can give of resources such as card memory and cores, by resource name.
+
+        The scheduler uses these amounts for the resources that are missing from the node's allocatable amounts.
         """
         return {}
 
@@ -84,7 +94,10 @@ class Kind:
         raise NotImplementedError
 
     def unservable(self, limits: Limits) -> str:
-        """Return why the device plugin would fail a pod or overlook it, or ""."""
+        """Return why the device plugin cannot serve a pod with these limits, or "" if it can.
+
+        If such a pod were bound, the device plugin would make it fail, or would ignore its request.
+        """
         count, containers = self.resources[0], list(map(dict, limits.containers))
         if any(each.get(self.memory) and not each.get(count) for each in containers):
             return f"a container has a limit for {self.memory} but none for {count}; add one"
@@ -101,7 +114,9 @@ class Kind:
         raise NotImplementedError
 
     def shares(self, pod: Pod, request: Request, cards: Mapping[str, Card]) -> Shares:
-        """Return what a bound pod holds according to its annotations. Entries that cannot be read are skipped."""
+        """Return the shares of cards that a bound pod holds, according to its annotations. Invalid entries are
+        skipped.
+        """
         raise NotImplementedError
 
     def lock(self, request: Request) -> str:
@@ -118,21 +133,29 @@ class Kind:
         return card.is_healthy
 
     def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
-        """Return what a container would hold of an accepted card, or None if it does not fit."""
+        """Return the share of `card` that a container would get, or None if the container's request `part` does not
+        fit.
+
+        The card must have passed `accepts`. `use` is its present usage, and `number` is the container's index in the
+        pod.
+        """
         raise NotImplementedError
 
     def rank(self, position: int, card: Card, use: Use, policy: str) -> tuple[Any, ...]:
-        """Return the sort key of a card under a policy."""
+        """Return a card's sort key under a `policy` such as binpack or spread. The card with the lowest key is
+        preferred.
+        """
         return (position,)
 
     def select(self, candidates: list[Candidate], count: int, cards: Cards) -> list[Candidate]:
-        """Return `count` of the sorted candidates."""
+        """Choose `count` cards for a container from `candidates`, which are sorted best first."""
         return candidates[:count]
 
     def alternatives(self, request: Request, cards: Cards, uses: Uses) -> Sequence[tuple[ContainerRequest, ...]]:
-        """Return the ways in which a node may serve a pod's request, the preferred way first.
+        """Return the variants of a pod's request to try on a node, the preferred one first.
 
-        Each way is a tuple of container requests.
+        Each variant has one request for each container. By default the only variant is the request itself. A subclass
+        may add a fallback, such as a smaller vNPU template.
         """
         return (request.parts,)
 
@@ -145,8 +168,8 @@ class Kind:
     ) -> Picks | None:
         """Choose cards for each container of a pod. Return None if some container cannot get enough cards.
 
-        `barred` has the positions of the cards that must not be chosen. If `cost` is given, the cheapest cards are
-        preferred, and `policy` only breaks ties.
+        `uses` has the present usage of each of the node's `cards`. `barred` has the indexes of the cards that must not
+        be chosen. If `cost` is given, the cheapest cards are preferred, and `policy` only breaks ties.
         """
         usable = [at for at, card in enumerate(cards) if at not in barred and self.accepts(card, request)]
         for parts in self.alternatives(request, cards, uses) if usable else ():
@@ -190,7 +213,7 @@ def has_capacity(card: Card, use: Use, memory: int, cores: int, total_cores: int
 
 
 def amount_of(amounts: Mapping[str, Quantity], name: str) -> int:
-    """Return a whole amount in the status of a node; 0 if it is missing or cannot be read."""
+    """Return the amount of the resource `name` in a node's capacity or allocatable; 0 if it is missing or invalid."""
     try:
         return max(0, whole(amounts.get(name, "0")))
     except QuantityError:
@@ -198,7 +221,11 @@ def amount_of(amounts: Mapping[str, Quantity], name: str) -> int:
 
 
 def by_id(entries: Sequence[tuple[str, Card]], where: str) -> dict[str, Card]:
-    """Return the cards of a registration by id. Raises `SharingError` if the ids cannot be written to a pod."""
+    """Return the (id, card) `entries` of a node's registration as a dict. `where` names their source in error messages.
+
+    Raises `SharingError` if there are too many cards, or if an id is empty, is repeated, or has a character that
+    separates fields in pod annotations.
+    """
     if len(entries) > MOST_CARDS:
         raise SharingError(f"{where} has {len(entries)} cards; at most {MOST_CARDS} are read")
     cards: dict[str, Card] = {}
@@ -221,7 +248,10 @@ def encode(shares: Shares, card_type: str) -> list[str]:
 
 
 def decode(text: str) -> Shares:
-    """Return the shares in a text of `encode`, with `;` between containers. Malformed entries are skipped."""
+    """Parse HAMi's annotation text for a pod's cards, skipping malformed entries.
+
+    The text consists of the strings that `encode` returns for the containers, joined by `;`.
+    """
     shares = []
     for number, container in enumerate(text.split(";")):
         for entry in container.split(":"):

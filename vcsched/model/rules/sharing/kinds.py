@@ -1,4 +1,6 @@
-"""The kinds of shared devices that a configuration enables, and what to tell pods that request another one."""
+"""Lists the kinds of shared devices that the configuration enables, and explains when a pod requests a disabled
+kind.
+"""
 
 from collections.abc import Iterable
 
@@ -34,10 +36,11 @@ def enabled_kinds(settings: Settings, config: DeviceConfig) -> dict[str, Kind]:
 
 
 def not_enabled(resources: Iterable[str]) -> str:
-    """Return a message if one of `resources` asks for a share of a card; otherwise "".
+    """Return the message for a pod that requests a shared card although the scheduler is not configured to choose one.
 
-    The message names the `deviceshare` argument that enables the resource. Without it the scheduler chooses no card,
-    and the device plugin would fail the pod.
+    `resources` are the pod's resources that no enabled kind of device serves. Return "" if none of them belongs to a
+    shared card. The message names the `deviceshare` argument that enables the resource. Such a pod must not be bound,
+    because its device plugin would make it fail.
     """
     for name in resources:
         is_npu_part = name.startswith(keys.ASCEND_PREFIX) and name.endswith(("-memory", "-core"))

@@ -1,7 +1,7 @@
 """What device plugins read of a pod: the limits of extended resources, and some annotations and labels.
 
-This data is part of the pod's form, and does not depend on the device configuration, which may change later (spec 07
-§6.5).
+This data is part of the pod's form. It is kept raw and not interpreted here, because the device configuration may
+change after the form was made (spec 07 §6.5).
 """
 
 from collections.abc import Mapping, Sequence
@@ -30,8 +30,8 @@ class Limits(NamedTuple):
 
     - `containers`, `init_containers`: the limits, with an entry for every container.
     - `sidecars`: the indexes of the init containers that keep running.
-    - `marks`: tags that keep pods off each other's cards. There is one for each exclusivity rule that the pod matches,
-      and one for the pod's group if the group is spread over cards.
+    - `marks`: tags. Two pods with a common tag never share a card. A pod has a tag for each configured exclusivity rule
+      that its labels match. It also has a tag for its PodGroup if it asks that the group be spread over cards.
     """
 
     containers: tuple[Amounts, ...]
@@ -77,7 +77,11 @@ class Limits(NamedTuple):
 
 
 def limits_of(pod: Pod, rules: Sequence[Mapping[str, str]]) -> Limits | None:
-    """Return what device plugins read of a pod, or None if it has no limit for an extended resource."""
+    """Return what device plugins read of a pod, or None if it has no limit for an extended resource.
+
+    `rules` are the configured exclusivity rules, each a set of labels. Pods that match the same rule never share a
+    card.
+    """
     containers, inits = tuple(map(_extended, pod.spec.containers)), tuple(map(_extended, pod.spec.init_containers))
     if not (any(containers) or any(inits)):
         return None
@@ -99,7 +103,10 @@ def limits_of(pod: Pod, rules: Sequence[Mapping[str, str]]) -> Limits | None:
 
 
 def _extended(container: Container) -> Amounts:
-    """Return the limits of extended resources. The API server requires their requests to be equal."""
+    """Return a container's limits of extended resources.
+
+    The requests need not be read, because the API server requires them to equal these limits.
+    """
     try:
         return tuple(
             [(name, max(0, whole(value))) for name, value in container.resources.limits.items() if "/" in name]

@@ -1,7 +1,8 @@
 """MIG: a card is partitioned by one of its known geometries, and a container gets one instance (spec 07 §8.6).
 
-The place of an instance is called a slot, and is written `GROUP-NUMBER`. The slots in use are recorded in the card's
-`marks`. While any slot is in use, the card must keep that slot's geometry.
+A geometry is a named list of instance sizes. A *slot* identifies one instance as `GROUP-NUMBER`: the geometry's name,
+and the instance's index in the list. The slots in use are recorded in the card's `Use.marks`. While any slot is in use,
+the card must keep that slot's geometry.
 """
 
 from vcsched.model.rules.sharing.cards import Card, Geometry, Use, natural
@@ -11,8 +12,10 @@ MIG_MARK = "mig "
 
 
 def geometries_of(model: str, config: NvidiaConfig) -> tuple[Geometry, ...]:
-    """Return the MIG geometries for a card model, from the first configured entry that lists a substring of the model's
-    name.
+    """Return the MIG geometries that the device configuration allows for a card model.
+
+    The geometries come from the first entry of the configuration that matches. An entry matches if one of its model
+    names is a substring of `model`.
     """
     for entry in config.known_mig_geometries:
         if any(name in model for name in entry.models):
@@ -24,7 +27,9 @@ def geometries_of(model: str, config: NvidiaConfig) -> tuple[Geometry, ...]:
 
 
 def free_slot(card: Card, use: Use, memory: int) -> tuple[str, int] | None:
-    """Return the smallest free instance with this much memory, as its slot and its memory, or None."""
+    """Return (slot name, memory) of a card's smallest free MIG instance that has at least `memory`; None if there is
+    none.
+    """
     taken = {mark.removeprefix(MIG_MARK) for mark in use.marks if mark.startswith(MIG_MARK)}
     groups = {slot.rpartition("-")[0] for slot in taken}
     if use.containers and not taken:

@@ -1,7 +1,8 @@
 """Ascend 310P through MindCluster: a pod gets one vNPU template on a chip, or whole chips (spec 07 §11).
 
-The `memory` of a card, use or grant counts AI CPUs here. The device plugin creates the vNPU after the bind and then
-writes `huawei.com/AscendReal` to the pod. Until then the pod is in flight, and its node takes no other template.
+In this module, the field `memory` of a `Card`, `Use` or `Grant` counts AI CPUs. The device plugin creates the vNPU
+after the bind, and then writes the annotation `huawei.com/AscendReal` to the pod. Until then, the pod's node accepts no
+pod that needs a different template.
 """
 
 from collections.abc import Mapping, Sequence
@@ -151,7 +152,9 @@ class MindCluster(Kind):
 
     @override
     def score(self, request: Request, cards: Cards, uses: Uses, picks: Picks, policy: str) -> float:
-        """Prefer nodes that need no fallback template, and then the fuller ones."""
+        """Return a node's score: higher if the pod gets the template that it requested, and then if more cores are in
+        use.
+        """
         is_as_requested = picks[0][1].label in ("", request.parts[0].template)
         return 8.0 * is_as_requested + 8 * sum(use.cores for use in uses) / sum(card.cores for card in cards)
 

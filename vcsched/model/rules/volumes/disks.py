@@ -1,6 +1,7 @@
-"""Inline disk volumes, which a pod names without a claim. Some cannot be used by two pods on one node.
+"""Disks that a pod's spec names directly, without a claim. Some of them cannot be used by two pods on one node.
 
-Kubernetes keeps this rule for a few old kinds (upstream's VolumeRestrictions, spec 06 §11 no. 28).
+Kubernetes applies this restriction to a few old volume types, such as GCE PD and iSCSI (kube-scheduler's plugin
+VolumeRestrictions, spec 06 §11 no. 28).
 """
 
 from typing import TYPE_CHECKING, NamedTuple

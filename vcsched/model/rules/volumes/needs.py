@@ -19,12 +19,13 @@ class Need:
     - `problem`: why no node can take the pod until a claim changes, or "".
     - `reaches`: the node constraints of the volumes that the claims already have.
     - `nodes`: the nodes for which volumes are being provisioned.
-    - `requirements`: one entry for each claim without a volume, smallest first.
-    - `made`: how many entries at the end of `requirements` always get a new volume.
-    - `may_match`: whether free volumes exist that the other entries could get.
-    - `volumes`: how many volumes the pod attaches to a node, by the resource name of the attachment limit.
+    - `requirements`: one entry for each claim without a volume. The claims that may get an existing volume come first,
+      sorted by size.
+    - `made`: how many entries at the end of `requirements` are certain to get a newly provisioned volume.
+    - `may_match`: whether the entries before those may find free existing volumes.
+    - `volumes`: how many volumes the pod attaches to a node, by the resource that counts the volumes of each driver.
     - `shared`: the volumes that other pods use too. They may be attached already, so `volumes` leaves them out.
-    - `exclusive`: the claims that only one pod may use, but that other pods name too.
+    - `exclusive`: the pod's ReadWriteOncePod claims that other pods name too.
     - `drivers`: the CSI drivers that the pod needs and that some nodes lack.
     """
 

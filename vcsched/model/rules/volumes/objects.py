@@ -1,6 +1,7 @@
 """PersistentVolumeClaims and PersistentVolumes, reduced to the fields that scheduling needs.
 
-There may be as many of them as pods, so equal parts are shared. `resources.volumes` creates and updates them.
+There may be as many of these objects as pods, so they share equal values to save memory. `resources.volumes` creates
+and updates them.
 """
 
 from typing import TYPE_CHECKING
@@ -17,9 +18,9 @@ class Choice:
     """The volume chosen for an unbound claim.
 
     - `volume`: the chosen free volume, or None if a new volume is to be provisioned for `node`.
-    - `holders`: the uids of the pods that rely on the choice. The choice is dropped with the last of them. Several pods
-      may try one claim in a session.
-    - `is_sent`: the write to the API server has been sent.
+    - `holders`: the uids of the pods that rely on the choice. There can be several, because pods may share a claim. The
+      choice is dropped when no holder is left.
+    - `is_sent`: the choice has been sent to the API server.
     - `is_written`: that write has succeeded.
     """
 

@@ -18,13 +18,18 @@ PLACES = (OLD_ZONE, OLD_REGION, ZONE, REGION)
 _SEPARATOR = "__"
 
 Zones = tuple[tuple[str, tuple[str, ...]], ...]
-"""(label, allowed values) pairs; a node must have one of the values of each."""
+"""A volume's zone and region labels, as (label key, allowed values) pairs.
+
+A node can use the volume if it has one of the allowed values for each key.
+"""
 
 
 @dataclass(frozen=True, slots=True, eq=False, weakref_slot=True)
 class Reach:
-    """The nodes that can use a volume, by its node affinity (`rule`, None if it has none) and its zone labels. Equal
-    values share one instance, as the volumes of one zone do.
+    """The nodes that can use a volume.
+
+    `rule` is the volume's node affinity, or None if it has none. `zones` has its zone and region labels. Volumes with
+    the same reach, such as those of one zone, share one instance.
     """
 
     rule: NodeRule | None

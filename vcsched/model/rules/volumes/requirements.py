@@ -15,8 +15,10 @@ ONE_POD = "ReadWriteOncePod"
 
 
 class Places(NamedTuple):
-    """The nodes where storage capacity is left. A node qualifies if it has one of the label values in `values`, or
-    matches one of the `rules`.
+    """The nodes for which a CSI driver reports enough storage capacity to provision a volume.
+
+    A node qualifies if it matches one of the `rules`, or has one of the labels in `values`. That field has (label key,
+    accepted values) pairs.
     """
 
     values: tuple[tuple[str, frozenset[str]], ...]
@@ -24,8 +26,11 @@ class Places(NamedTuple):
 
 
 class Offer(NamedTuple):
-    """Whether and where a new volume can be provisioned. `topology` is None if any node is allowed, and `places` is
-    None if storage capacity is not tracked.
+    """Says whether a new volume can be provisioned for a claim, and for which nodes.
+
+    - `is_made`: whether the claim's StorageClass provisions volumes at all.
+    - `topology`: the class's `allowedTopologies`; None if any node is allowed.
+    - `places`: the nodes with enough storage capacity left; None if capacity is not tracked.
     """
 
     is_made: bool
@@ -75,8 +80,9 @@ class Traits:
 
 
 def may_hold(requirement: VolumeRequirement, traits: Traits) -> bool:
-    """Return whether a volume has the required size, volume mode and attributes class. Nothing more is checked for a
-    volume that is pre-bound to the claim.
+    """Return whether a volume has the size, volume mode and attributes class that a claim requires.
+
+    These checks are enough for a volume that is pre-bound to the claim. Use `suits` for any other volume.
     """
     return (
         traits.size >= requirement.size

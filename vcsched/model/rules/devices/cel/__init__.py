@@ -1,1 +1,1 @@
-"""CEL as Kubernetes evaluates it for a device, on the cel-cpp runtime. `program` is the entry."""
+"""Evaluates the CEL expressions of device selectors as Kubernetes does, on the cel-cpp runtime. Start at `program`."""

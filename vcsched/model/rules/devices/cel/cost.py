@@ -15,11 +15,18 @@ MOST = 10_000_000
 """The limit for one evaluation."""
 
 START, CALLBACK, CONVERSION = 300, 200, 10
-"""The cost of starting the runtime, of a call from there into Python, and of each unit of that call's arguments."""
+"""Three costs, in this order:
+
+- starting the CEL runtime for one evaluation;
+- one call from the runtime to a function that is written in Python;
+- converting eight bytes of the arguments of such a call.
+"""
 
 Size = tuple[int, ...]
-"""Upper bounds on the size of a value, level by level: its length, the length of its elements (or keys and values), and
-so on down to bytes.
+"""Upper bounds on the size of a CEL value, with one number for each level of nesting. The last number counts bytes.
+
+For example, (3, 64) is a list of at most 3 strings of at most 64 bytes each. A map's keys and values count as its
+elements.
 """
 
 _SCALAR: Size = (8,)
@@ -62,8 +69,9 @@ class _Estimate(Meter):
         self._callbacks = callbacks
 
     def size(self, node: Node, scope: dict[str, Size], times: int) -> Size:
-        """Return a bound on the size of an expression's value. Also add the cost of `times` evaluations to the
-        total.
+        """Return an upper bound on the size of the value of the expression `node`.
+
+        Also add the cost of evaluating the expression `times` times to `spent`. `scope` has the sizes of the variables.
         """
         self.spend(times)
         if node.kind == CONSTANT:
@@ -102,7 +110,8 @@ class _Estimate(Meter):
 def _call(node: Node, sizes: list[Size]) -> tuple[int, Size]:
     """Return the cost of a function call, and the size of its result.
 
-    `sizes` has the sizes of the arguments. The first of these may stand for the function's namespace.
+    `sizes` has the sizes of the arguments. In a call such as `sets.contains(a, b)`, the first entry belongs to the
+    namespace `sets`, and not to a real argument.
     """
     first, last = (sizes[0], sizes[-1]) if sizes else (_SCALAR, _SCALAR)
     units, length = [_units(each) for each in sizes], _bytes(first)

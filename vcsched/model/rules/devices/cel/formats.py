@@ -1,7 +1,7 @@
 """IP addresses, CIDRs, URLs and named formats, by the rules of Kubernetes' CEL libraries.
 
-An address or a CIDR is the bytes of its canonical text, so that `==` and `string` work on it. Parsers raise
-`ValueError`.
+An address or a CIDR is represented in CEL as the bytes of its canonical text, so that CEL's `==` and `string()` work on
+it. The parsers raise `ValueError`.
 """
 
 import base64
@@ -18,7 +18,9 @@ _TIME = r"([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(z|[+-]\d\d:\d\d)"
 
 
 def accepts(parse: Callable[..., object]) -> Callable[..., bool]:
-    """Return a function that says whether `parse` takes its arguments."""
+    """Return a function that calls `parse` with its arguments, and returns False if that raises `ValueError`, else
+    True.
+    """
 
     def is_valid(*arguments: object) -> bool:
         try:
@@ -34,7 +36,7 @@ def accepts(parse: Callable[..., object]) -> Callable[..., bool]:
 
 
 def address(value: str | bytes) -> IPv4Address | IPv6Address:
-    """Return the address of a text or a CEL value."""
+    """Parse an IP address, given as a string or as the bytes that represent it in CEL."""
     found = ip_address(value if isinstance(value, str) else value.decode())
     if isinstance(found, IPv6Address) and (found.scope_id or found.ipv4_mapped):
         raise ValueError(f"the IP address {found} has a zone or is IPv4-mapped")
@@ -42,12 +44,14 @@ def address(value: str | bytes) -> IPv4Address | IPv6Address:
 
 
 def network(value: str | bytes) -> IPv4Network | IPv6Network:
-    """Return the network of a text or a CEL value."""
+    """Parse a CIDR, given as a string or as the bytes that represent it in CEL. The host bits are cleared."""
     return ip_network(cidr(value if isinstance(value, str) else value.decode()).decode(), strict=False)
 
 
 def cidr(text: str) -> bytes:
-    """Return the CEL value of a CIDR, which keeps the bits of the host."""
+    """Return the bytes that represent a CIDR in CEL. The host bits are kept: `10.0.0.5/8` does not become
+    `10.0.0.0/8`.
+    """
     host, _, bits = text.partition("/")
     found = address(host)
     if not re.fullmatch("0|[1-9][0-9]{0,2}", bits) or int(bits) > found.max_prefixlen:
@@ -145,5 +149,7 @@ FORMATS: dict[str, Callable[[str], bool]] = {
 
 
 def violations(name: bytes, text: str) -> list[str]:
-    """Return what is wrong with a text of a named format."""
+    """Return the errors of `text` under the format `name`, such as `dns1123Label`. The list is empty if the text is
+    valid.
+    """
     return [] if FORMATS[name.decode()](text) else [f"must have the format {name.decode()}"]

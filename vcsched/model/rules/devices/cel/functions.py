@@ -1,7 +1,9 @@
-"""The functions that Kubernetes adds to CEL, and the functions that `rewriting` redirects here.
+"""Python implementations of the functions that Kubernetes adds to CEL, such as `quantity` and `semver`.
 
-The runtime has no opaque types for Python. So quantities and versions are stored as bytes. The bytes are in a canonical
-form, so that `==` gives the right answer. The first byte tells a quantity from a version.
+Some standard functions are here too, because the module `rewriting` replaces the runtime's versions of them.
+
+The runtime does not let Python define new CEL types. So quantities and versions are represented as bytes. The bytes are
+in a canonical form, so that `==` gives the right answer. The first byte tells a quantity from a version.
 """
 
 import re
@@ -78,7 +80,7 @@ def semver(text: str, normalize: bool = False) -> bytes:
 
 
 def _precedence(value: bytes) -> tuple[Any, ...]:
-    """Return major, minor, patch and the rest of a version's sort key."""
+    """Return the sort key of a semantic version: major, minor and patch, followed by items that order pre-releases."""
     if not value.startswith(_VERSION):
         raise ValueError("no such overload: a version is expected")
     release, _, pre = value[1:].decode().partition("-")
@@ -104,7 +106,8 @@ def _regex(pattern: str) -> Any:
 def _find_all(text: str, pattern: str, limit: int = -1) -> list[str]:
     """Return the matches of `pattern` in `text`.
 
-    The cost of compiling the pattern is charged on every call, so that the cost does not depend on the cache.
+    The cost of compiling the pattern is added to `METER` on every call, even if the compiled pattern is cached. So the
+    cost of an expression does not depend on what was evaluated before.
     """
     METER.spend(len(pattern))
     try:
@@ -138,7 +141,10 @@ def _index(arguments: list[Any], *, is_last: bool) -> int:
 
 
 def _inserted(arguments: list[Any]) -> dict[Any, Any]:
-    """Return a map with a further key and value, or with the entries of another map."""
+    """Implement CEL's `@mapInsert`: return a copy of a map with more entries.
+
+    `arguments` is either [map, key, value] or [map, another map]. Raises `ValueError` if a key exists already.
+    """
     known: dict[Any, Any] = arguments[0]
     further = arguments[1] if len(arguments) == 2 else {arguments[1]: arguments[2]}
     if not known.keys().isdisjoint(further):

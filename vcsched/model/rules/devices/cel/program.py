@@ -24,8 +24,9 @@ _VALID_IN_KUBERNETES = re.compile(
     r"|overload for '(indexOf|lastIndexOf)' applied to '\(list"
     r"|undeclared reference to '(optional|unwrap|unwrapOpt)'"
 )
-"""Matches errors that cel-cpp's type checker reports for expressions that Kubernetes accepts. Because of these,
-programs run unchecked.
+"""Matches the errors that cel-cpp's type checker reports for expressions that Kubernetes accepts.
+
+These errors are ignored. Because of them, expressions are compiled without the type checker, and checked separately.
 """
 
 
@@ -59,8 +60,9 @@ class Program:
     def matches(
         self, driver: str, is_shared: bool, attributes: dict[str, DeviceAttribute], capacity: dict[str, DeviceCapacity]
     ) -> bool:
-        """Return whether the expression is true for a device. Raises `CostError`, and `ValueError` for any other
-        failure.
+        """Return whether the expression is true for a device. `is_shared` is the device's `allowMultipleAllocations`.
+
+        Raises `CostError` beyond the cost limit, and `ValueError` for any other failure.
         """
         self.spent = cost.START
         device: dict[str, Any] = {

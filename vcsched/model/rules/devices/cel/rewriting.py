@@ -26,18 +26,21 @@ Read = tuple[bool, str, str, str]
 _LOOKUPS = {"_[_]": False, "_[?_]": True, "_?._": True}  # whether the result is an optional value
 _CHOICES = {"_?_:_", "_+_", "dyn", "orValue", "value"}  # their result is, or consists of, their arguments
 _OWN = {"matches": 2, "indexOf": 2, "lastIndexOf": 2, "cel.@mapInsert": 0}
-"""Functions that are redirected to our implementations, because the runtime implements them only in part or cannot
-meter them. The value is the number of arguments, or 0 for any.
+"""The CEL functions whose calls are redirected to the module `functions`.
+
+The runtime either implements them only in part, or cannot measure their cost. Each name maps to the number of arguments
+of the calls to redirect, or to 0 for all calls.
 """
 
 _DEVICE, _DOMAINS, _IDENTIFIERS, _VALUE = range(4)
 
 
 class _Place(NamedTuple):
-    """The part of the `device` variable to which a sub-expression refers.
+    """The part of the `device` variable to which a sub-expression refers, such as
+    `device.attributes["gpu.example.com"]`.
 
-    - `level`: how many lookups lead from `device` to this part. The level of a list of parts is one less than the level
-      of its items.
+    - `level`: how many lookups lead from `device` to this part; 2 in the example. A list of such parts has a level that
+      is lower by one, because indexing the list is one more lookup.
     - `keys`: the keys of these lookups, or None if any key is not a constant.
     """
 
@@ -66,7 +69,10 @@ class _Rewriter:
         self.reads_any = False
 
     def use(self, place: _Place | None) -> None:
-        """Record that the result depends on everything in this part of the device."""
+        """Record that the expression reads the part `place` of the device.
+
+        A single attribute or capacity is added to `reads`. A larger or unknown part sets `reads_any`.
+        """
         match place:
             case None | _Place(keys=("driver" | "allowMultipleAllocations",)):
                 pass

@@ -10,10 +10,10 @@ CONSTANT, VARIABLE, SELECT, CALL, LIST, STRUCT, LOOP = range(3, 10)
 """The kinds of nodes, as field numbers of `Expr`."""
 
 ENTRY = 2
-"""The kind of an entry of a map, which is no expression."""
+"""The node kind for an entry of a map literal. Unlike the other kinds, an entry is not an expression by itself."""
 
 _PARTS = {SELECT: (1,), CALL: (1, 3), LIST: (1,), STRUCT: (2,), ENTRY: (3, 4), LOOP: (2, 4, 5, 6, 7)}
-"""The fields of each kind that hold nodes."""
+"""For each node kind, the numbers of the protobuf fields that hold its child nodes."""
 
 
 class Node(NamedTuple):
@@ -51,7 +51,7 @@ class Node(NamedTuple):
 
     @property
     def is_test(self) -> bool:
-        """Whether this is the selection inside `has`."""
+        """Whether this node is the field selection in a call of `has`, such as `a.b` in `has(a.b)`."""
         return self.kind == SELECT and bool(self.rest.get(3))
 
     @property
@@ -60,7 +60,7 @@ class Node(NamedTuple):
         return self._text(1), self._text(8), self._text(3)
 
     def having(self, children: list[Node]) -> Node:
-        """Return the same operation on other children."""
+        """Return a copy of this node with its children replaced by `children`."""
         return Node(self.kind, self.rest, tuple(zip([number for number, _ in self.parts], children, strict=True)))
 
     def _text(self, number: int) -> str:
@@ -85,7 +85,8 @@ def listed(items: list[Node]) -> Node:
 
 
 def read(serialized: bytes) -> Node:
-    """Return the tree of a `ParsedExpr` inside an `Any`. The parser has bounded its depth."""
+    """Parse a serialized protobuf `Any` that holds a `ParsedExpr`, and return the expression's syntax tree."""
+    # The recursion is safe, because the CEL parser has limited the depth of the tree.
     return _expression(dict(fields(dict(fields(serialized))[2]))[2])
 
 

@@ -1,4 +1,7 @@
-"""Finds the objects of lost pods by name: controllers number them, as in `data-train-0` and `data-train-1`."""
+"""Guesses which claims the lost pods of a gang had, from the name of a surviving pod's claim.
+
+Controllers number such objects, as in `data-train-0` and `data-train-1`.
+"""
 
 import re
 from collections.abc import Iterable

@@ -13,7 +13,8 @@ if TYPE_CHECKING:
 class HeldPorts(HeldResource):
     """Host ports as a held resource.
 
-    Ports have no amount, so reservations must run the filters for pods that use one.
+    Ports are not counted as amounts, so sums cannot show whether a pod's port is free. Code that otherwise relies on
+    sums, such as reservations, must run the filters for a pod with a host port.
     """
 
     name = "ports"

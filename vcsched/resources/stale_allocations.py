@@ -1,8 +1,8 @@
 """A time limit for stale allocations: resources that a node still reports for a pod that has left.
 
-Examples are volumes that are still attached, and CPUs that are still pinned. A preemptor waits until they are released,
-so that no further pod is evicted. The time limit keeps a stuck driver or agent from blocking the preemptor for ever. A
-node is tracked only once some pod waits for such a release there.
+Examples are volumes that are still attached, and CPUs that are still pinned. A preemptor waits for their release
+instead of evicting further pods. The time limit keeps a stuck driver or agent from making the preemptor wait for ever.
+A node is tracked only once some pod waits for such a release there.
 """
 
 from collections.abc import Callable, Collection, Hashable

@@ -1,10 +1,12 @@
 """Tracks which devices count as used, from the choice of a node until the claim is deallocated.
 
-A claim holds the devices in its status. Before the status is written, the claim holds the devices chosen for it.
+A claim holds the devices in its status. Until that status is written, it holds the devices that the scheduler has
+chosen for it.
 
-If all pods of a claim are being evicted, filters treat the claim's devices as free, like the pods' host ports. A pod
-may be pipelined onto such devices. But the pod is bound only once the claim's status shows the deallocation. Until then
-no new pod may use the claim. Otherwise a victim's replacement would keep the claim allocated, and be evicted too.
+If all pods of a claim are being evicted, filters treat the claim's devices as free, as they do the pods' host ports. A
+preemptor may be pipelined onto these devices, but is bound only once the claim's status shows the deallocation. Until
+then no new pod may use the victims' claim. Otherwise a pod that replaces a victim would keep the claim allocated, and
+would have to be evicted too.
 """
 
 import hashlib
@@ -40,7 +42,7 @@ DEALLOCATION_S = 60.0
 class Allocations:
     """Tracks which devices each ResourceClaim holds, and chooses devices for pods that are being placed.
 
-    `jobs` counts, by job key, the pods that have claims chosen for them and are not bound yet.
+    `jobs` counts, by job key, the pods that `choose` has added to their claims and that are not bound yet.
     """
 
     def __init__(self, devices: Devices, is_tentative: Callable[[], bool], steady: Callable[[], float]) -> None:
@@ -57,7 +59,10 @@ class Allocations:
     # ------------------------------------------------------------------ usage
 
     def sync(self, claim: ResourceClaim) -> None:
-        """Update the device usage of the pools to match the devices that a claim holds now."""
+        """Update the pools' usage to match the devices that a claim holds now.
+
+        The devices count as free if all pods that use the claim are hidden from filters as victims.
+        """
         held = claim.devices
         if held is not claim.charged_for:
             claim.charged_for = held
@@ -85,16 +90,19 @@ class Allocations:
                     last = pool
 
     def seat(self, own: PodClaims, seat: int) -> None:
-        """Record in a pod's claims whether the pod is on a node.
+        """Record whether a pod is on a node, and update the pod counts of its claims `own`.
 
-        `seat` is OFF (no node), VISIBLE (on a node), or HIDDEN (on a node, but hidden from filters as a victim).
+        `seat` is OFF (on no node), VISIBLE (on a node), or HIDDEN (on a node, but hidden from filters as a victim).
         """
         before, own.seat = own.seat, seat
         for claim in own.claims:
             self.count(claim, before, seat)
 
     def count(self, claim: ResourceClaim, before: int, seat: int) -> None:
-        """Update a claim's counts of visible and hidden pods when one pod goes from state `before` to `seat`."""
+        """Update a claim's counts of visible and hidden pods when one of its pods changes from `before` to `seat`.
+
+        Both are OFF (on no node), VISIBLE (on a node), or HIDDEN (on a node, but hidden from filters as a victim).
+        """
         claim.visible += (seat == VISIBLE) - (before == VISIBLE)
         claim.hidden += (seat == HIDDEN) - (before == HIDDEN)
         if claim.hidden or before == HIDDEN:
@@ -119,10 +127,11 @@ class Allocations:
                 del self._vacated[name]
 
     def hide_vacated(self, node: Node, hidden: bool) -> bool:
-        """Set whether filters treat devices as free that are still allocated to pods which have left a node.
+        """Make filters treat as free the devices that are still allocated to pods which have left a node.
 
-        Return whether the node has such devices. If they counted as used, a preemptor would evict another pod in the
-        time between its victim's end and the deallocation.
+        Pass `hidden=False` to undo that. Return whether the node has such devices. A claim is deallocated some time
+        after its pod has ended. If its devices counted as used meanwhile, the preemptor that waits for them would evict
+        another pod.
         """
         for claim in self._vacated.get(node.name, ()):
             claim.is_vacated = hidden
@@ -167,13 +176,13 @@ class Allocations:
     def _await_deallocation(self, task: Task, node: Node, pools: set[Pool]) -> None:
         """Keep new pods from using the claims that must be deallocated before the pipelined `task` can start.
 
-        These are the claims of the node's terminating pods that have a device in `pools`. A claim is left out if a
-        pending pod of the task's own job uses it. Whole pools are compared, because the devices of one pool may share
-        counters.
+        These are the claims of the node's terminating pods that have a device in `pools`, the pools of the task's own
+        devices. A claim is left out if a pending pod of the task's job uses it.
         """
         awaited = [
             claim
             for claim in self._leaving(node)
+            # Compare pools and not devices, because different devices of one pool may share counters.
             if any(pool in pools for pool, _, _ in claim.allocated)
             and not any(user.job is task.job and user.status == PENDING for user in claim.users.values())
         ]
@@ -182,10 +191,12 @@ class Allocations:
             _count_awaiting(awaited, 1)
 
     def _allocate(self, specs: Sequence[Spec], node: Node, to_bind: bool) -> list[list[Pick]]:
-        """Pick devices for a pod. `to_bind` says whether the pod will be bound now; otherwise it is pipelined.
+        """Pick devices on a node for the claims `specs`, and return the picks of each claim. Raises `Refused`.
 
-        A pipelined pod may get the devices of pods that are leaving the node. If that is not enough, devices are
-        overcommitted, as other resources can be. The filters decide whether a pod fits, not this method.
+        `to_bind` says that the pod will be bound now, so it gets only devices that are really free. Otherwise the pod
+        is pipelined, and may also get the devices of pods that are leaving the node. If these are too few, a pipelined
+        pod even gets devices that are in use: it is for the filters to decide whether a pod fits, and not for this
+        method.
         """
         if not all(option.class_name in self._inventory.classes for spec in specs for option in spec.options):
             raise Refused("a device class does not exist")
@@ -259,9 +270,10 @@ class Allocations:
             self._devices.drop_if_unused(claim)
 
     def is_stranded(self, claim: ResourceClaim, tasks: dict[str, Task]) -> bool:
-        """Return whether a claim is allocated although no pod on a node uses it.
+        """Return whether a claim is left over from a bind that never happened, and so holds devices that no pod uses.
 
-        That is so if the claim is reserved for at least one pod, and all such pods are pending tasks in `tasks`.
+        That is so if the claim is allocated and is reserved only for pods that are still pending. `tasks` has all tasks
+        by uid.
         """
         consumers = [tasks.get(consumer.uid) for consumer in claim.status.reserved_for]
         if claim.status.allocation is None or not consumers or claim.holders:
@@ -275,15 +287,17 @@ def seat_of(task: Task) -> int:
 
 
 def served_on(node: Node, backed: tuple[Backed, ...]) -> tuple[Backed, ...]:
-    """Return the entries of `backed` that need a ResourceClaim on this node, because no device plugin there serves
-    them.
+    """Return those extended resources of a pod for which it needs a ResourceClaim on this node.
+
+    `backed` has the pod's extended resources that a DeviceClass backs. A resource needs no claim if a device plugin
+    serves it on the node.
     """
     return tuple([each for each in backed if not has_plugin(node, each.resource)]) if backed else ()
 
 
 @lru_cache(maxsize=256)
 def extended_spec(served: tuple[Backed, ...]) -> Spec:
-    """Return the spec of the claim for these extended resources."""
+    """Return the spec of the ResourceClaim that the scheduler creates for a pod's extended resources `served`."""
     counts = sorted((name, count, each.class_name) for each in served for name, count in each.requests)
     requests = [
         DeviceRequest(name=name, exactly=ExactRequest(device_class_name=of, allocation_mode="ExactCount", count=count))

@@ -1,8 +1,8 @@
 """Computes what pods are charged for DRA devices, whether they use claims or extended resources (spec 05 §10).
 
-An allocated claim is charged the weights of its devices (see `weights`). For an unallocated claim, the charge has a
-lower and an upper bound. The bounds are computed from all devices of the claim's classes, and ignore the claim's
-selectors. Pods that share a claim divide its charge, so that the claim counts once.
+An allocated claim is charged for its devices: 1 for a whole device, and a fraction for a partition (see `weights`). For
+an unallocated claim, the charge has a lower and an upper bound. The bounds are computed from all devices of the claim's
+classes, and ignore the claim's selectors. Pods that share a claim divide its charge, so that the claim counts once.
 """
 
 from collections import Counter
@@ -31,7 +31,10 @@ if TYPE_CHECKING:
     from vcsched.resources.devices.weights import Profile
 
 _MEBIBYTE = 1000.0 * 2**20
-"""One MiB in thousandths, the unit of capacities. Sums of bytes stay exact only if shares are multiples of it."""
+"""One MiB in thousandths of a byte, the unit of device capacities.
+
+A shared claim's memory is divided among its pods in multiples of this amount, so that sums of floats stay exact.
+"""
 
 
 class Charges:
@@ -53,8 +56,9 @@ class Charges:
         self._cluster_state.held.outdated.update(dict.fromkeys(claim.users.values()))
 
     def follow(self, claim: ResourceClaim) -> None:
-        """Note that a claim's devices have changed. If the charge of any pod depends on them, call `outdate` for the
-        claim.
+        """Mark the charges of a claim's pods for recomputation after the claim's devices have changed.
+
+        Nothing is marked if no pod's charge can depend on which devices the claim has.
         """
         if len(claim.users) > 1 or any(
             (user.devices is not None and user.devices.varies) or user.request.types is not None
@@ -76,7 +80,11 @@ class Charges:
         return parts[0] if len(parts) == 1 else all_of(parts)
 
     def on(self, task: Task, node: Node) -> Amounts | None:
-        """Return what a pending pod would take on a node, or None if its claims do not fit there."""
+        """Return what a pending pod would be charged for its DRA devices on a node, or None if its claims do not fit
+        there.
+
+        The result is also None if pods are charged only for what they request (`Inventory.counts_requests`).
+        """
         own, need = task.devices, self._devices.needs.of(task)
         assert own is not None
         picks = None if need.problem or self._inventory.counts_requests else self._devices.fits(need).picks(need, node)
@@ -103,10 +111,10 @@ class Charges:
     # ------------------------------------------------------------------ claims
 
     def _share_of(self, claim: ResourceClaim, task: Task) -> Charge:
-        """Return the share of a claim's charge that one pod pays.
+        """Return the part of a claim's charge that one of the claim's pods pays.
 
-        For a pending pod, the upper bound is the claim's whole charge, unless the pod's job pays the whole charge
-        already.
+        For a pending pod, the upper bound is the claim's whole charge, because the claim's other pods may end. The
+        exception is a claim for which only pods of the same job pay.
         """
         assert task.devices is not None
         if claim.spec is None:
@@ -126,9 +134,10 @@ class Charges:
         return Charge(part, whole.most if task.status == PENDING and not is_paid else part)
 
     def _unpaid_by_queue(self, claim: ResourceClaim, task: Task, node: Node) -> Charge:
-        """Return how much of an allocated claim's charge is not yet paid by the queue of the pending `task`.
+        """Return the part of an allocated claim's charge that no pod in the queue of the pending `task` pays yet.
 
-        The queue's limit must cover all of this amount, because the claim's pods in other queues may end first.
+        The task must fit its queue's limit with all of this amount. If the claim's pods in other queues end first, the
+        task's queue pays for the whole claim.
         """
         whole, jobs = self._of_claim(claim, node.name), self._cluster_state.jobs
         if len(claim.users) == 1 or task.job is None:
@@ -140,7 +149,8 @@ class Charges:
     def _of_claim(self, claim: ResourceClaim, node_name: str) -> Charge:
         """Return a claim's charge.
 
-        If some of the claim's devices are no longer published, the charge is at least what the claim requests.
+        Some of the claim's devices may have disappeared from the ResourceSlices. The charge is then at least what the
+        claim's spec requests.
         """
         if claim.spec is None:
             return NO_CHARGE
@@ -192,8 +202,8 @@ class Charges:
     def _of_spec(self, spec: Spec, *, is_allocated: bool) -> Charge:
         """Return the least and the most that a claim with this spec is charged.
 
-        The spec's classes may have no devices at present. An allocated claim is then charged what the spec requests,
-        and an unallocated claim nothing.
+        If the spec's classes have no devices at present, an allocated claim is charged what the spec requests, and an
+        unallocated claim is charged nothing.
         """
         if self._version != self._inventory.charges_version:
             self._version = self._inventory.charges_version
@@ -233,9 +243,10 @@ class Charges:
 
 
 def _counted(profile: Profile, share: Share | None) -> list[tuple[tuple[str, str], int]]:
-    """Return the amounts that one allocated device is charged, by (class, capacity).
+    """Return what one allocated device is charged, as ((class name, capacity name), amount) pairs.
 
-    No `share` means the whole device.
+    The capacity "" stands for the number of devices. `share` is the part that the allocation consumes of a shared
+    device, or None for a whole device.
     """
     counted = [((class_name, ""), count) for class_name, count in profile.counts.items()]
     capacity = profile.capacity if share is None else share

@@ -2,9 +2,10 @@
 
 Each claim has at most one write in flight. The write reserves the claim for all pods that are waiting for it.
 
-Kubernetes deallocates a claim when its pods end, but not while the claim is reserved for a pending pod. A failed bind
-leaves a claim in that state. So does a scheduler that stops between the write and the bind. The pod is first tried with
-the devices that it has. If the pod is still pending after `STRANDED_S`, the claim is deallocated (spec 07 §12.2).
+Kubernetes deallocates a claim when its pods end, but not while the claim is reserved for a pending pod. A claim is left
+in that state if a bind fails, or if the scheduler stops between the write and the bind. The scheduler first tries to
+place such a pod with the devices that its claim already has. If the pod is still pending after `STRANDED_S`, the
+scheduler deallocates the claim (spec 07 §12.2).
 """
 
 import logging
@@ -32,7 +33,10 @@ STRANDED_S = 5.0
 
 
 class ClaimWrites(PreBindStep):
-    """The pre-bind step for resource claims."""
+    """The step before a bind that writes the allocation and reservation to a pod's ResourceClaims.
+
+    The bind waits until the watch shows these writes, and until the devices' binding conditions are true.
+    """
 
     subject = "devices"
 

@@ -1,6 +1,7 @@
-"""All ResourceClaims with the pods that use them, and the inventory of devices (spec 07 §12).
+"""`Devices`, the scheduler's DRA state: all ResourceClaims with their pods, and the inventory of devices (spec 07 §12).
 
-`handlers` passes it every object. In a cluster without DRA objects it is empty, and no task has `devices`.
+The module `handlers` passes every DRA object to it. In a cluster without DRA objects the state is empty, and
+`Task.devices` is None for all tasks.
 """
 
 from collections.abc import Callable, Iterable
@@ -34,7 +35,10 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 type Reference = tuple[str, str, Spec | None]
-"""An entry of a pod's `resourceClaims`: its name, the claim's name if it has one yet, and the spec of its template."""
+"""An entry of a pod's `spec.resourceClaims`, as (entry name, claim name, spec of the claim's template).
+
+The claim name is "" while the claim has not been created. The spec is None if no template is known.
+"""
 
 
 class Devices:
@@ -98,8 +102,8 @@ class Devices:
     def begin_session(self) -> None:
         """Prepare for a session: expire the claims of departed pods, and reset the search budgets of the namespaces.
 
-        The first call also starts the checks for reserved claims that must be deallocated. Only the leader may run
-        these checks, and a standby scheduler never calls this method.
+        The first call also starts the checks that deallocate claims whose pods were never bound. These checks write to
+        the API server, so only the leader may run them. A standby scheduler runs no sessions, and so never starts them.
         """
         self.allocations.expire()
         self._cluster_state.changes += self.turns.begin_session()  # deferred pods are retried on any change
@@ -151,7 +155,7 @@ class Devices:
         return (references, served) if served or task.pod.spec.resource_claims else None
 
     def join(self, task: Task) -> None:
-        """Link a pod that is in the cluster state with its claims."""
+        """Link a pod that has been added to the cluster state with its ResourceClaims, and set its `Task.devices`."""
         basis = self.basis(task)
         if basis is None:
             return
@@ -205,7 +209,7 @@ class Devices:
             self.drop_if_unused(claim)
 
     def moved(self, task: Task) -> None:
-        """Follow a change of a pod's status or node."""
+        """Update a pod's claims and charge after the pod's status or node has changed."""
         own = task.devices
         assert own is not None
         self._seat(task, own, has_ended=task.status in TERMINATED)
@@ -236,7 +240,9 @@ class Devices:
             self.allocations.left(task, own)
 
     def _check_devices(self, task: Task) -> None:
-        """Mark a pod's node for recomputing its device resources if one of the pod's devices is no longer published."""
+        """If a device of a pod has disappeared from the ResourceSlices, mark the pod's node for a recount of its
+        devices.
+        """
         if task.node_name and task.devices is not None:
             held = [each for claim in task.devices.claims for each in claim.held]
             if any(name not in pool.by_name for pool, name, _ in held):
@@ -330,7 +336,7 @@ class Devices:
         self.charges.outdate(claim)
 
     def template_came(self, obj: objects.ResourceClaimTemplate) -> str:
-        """Add or replace a template. Returns what is wrong with it, or ""."""
+        """Add or replace a ResourceClaimTemplate. Return why its spec is invalid, or ""."""
         key = f"{obj.metadata.namespace}/{obj.metadata.name}"
         self.template_objects[key] = obj
         spec = self.templates[key] = spec_of(obj.spec.spec.devices)

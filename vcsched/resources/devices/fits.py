@@ -1,4 +1,7 @@
-"""The allocator's answer for one need on every node, recomputed for the nodes whose devices changed."""
+"""Caches, for each node, whether the DRA allocator finds devices there for a pod's claims.
+
+A result is recomputed only when the node's devices or their usage have changed.
+"""
 
 from functools import partial
 from typing import TYPE_CHECKING
@@ -27,11 +30,11 @@ TIMED_OUT = "timed out trying to allocate devices"
 class Fits:
     """Cache of allocator results for one `DeviceNeed`, by node row.
 
-    - `outcomes[row]`: an index into `refusals`; 0 if the claims fit.
+    - `outcomes[row]`: an index into `refusals`, the list of (filter code, reason) pairs; 0 if the claims fit.
     - `scores[row]`: the score of the request alternatives that were chosen.
 
-    A row is invalidated by `Inventory.versions`. If the need can use pools that span several nodes, all rows are
-    invalidated by `Inventory.wide_version`.
+    A node's result is recomputed when its entry in `Inventory.versions` changes. If the claims can use pools that span
+    several nodes, all results are recomputed when `Inventory.wide_version` changes.
     """
 
     def __init__(self, cluster_state: ClusterState, inventory: Inventory) -> None:
@@ -56,7 +59,7 @@ class Fits:
         return versions
 
     def at(self, need: DeviceNeed, node: Node) -> tuple[int, str]:
-        """Return the status code and reason for one node; code 0 if the claims fit."""
+        """Return (filter code, reason) for why the claims do not fit a node, or (0, "") if they fit."""
         row = node.row
         version = self._versions(need).item(row)
         if self._seen.item(row) != version:
@@ -65,7 +68,9 @@ class Fits:
         return self.refusals[self.outcomes.item(row)]
 
     def picks(self, need: DeviceNeed, node: Node) -> list[list[Pick]] | None:
-        """Return the devices that each open claim would get on a node, or None if they do not fit."""
+        """Return the devices that each unallocated claim would get on a node, or None if the claims do not fit
+        there.
+        """
         if self.at(need, node)[0]:
             return None
         version = self._seen.item(node.row), self._wide_version
@@ -75,9 +80,9 @@ class Fits:
         return self._picks[node.row][1]
 
     def refresh(self, need: DeviceNeed, rows: IntArray) -> None:
-        """Recompute the outdated results among `rows`.
+        """Run the allocator again for the nodes in `rows` whose cached results are outdated.
 
-        If the need can use devices that span several nodes, nodes with access to the same devices share one search.
+        If the claims can use devices that span several nodes, the nodes that can use the same devices share one search.
         """
         inventory, versions = self._inventory, self._versions(need)
         stale = rows[self._seen[rows] != versions[rows]]

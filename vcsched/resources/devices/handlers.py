@@ -1,6 +1,7 @@
-"""Device classes, resource slices, taint rules, resource claims and their templates (spec 02 §10.3, 07 §12).
+"""Event handlers for DeviceClasses, ResourceSlices, DeviceTaintRules, ResourceClaims and their templates.
 
-The handlers only record what arrived. `settle` then brings nodes and pods up to date, once for all events of a drain.
+The handlers only record what arrived. After each batch of events, `settle` brings nodes and pods up to date (spec 02
+§10.3, 07 §12).
 """
 
 from typing import TYPE_CHECKING

@@ -1,4 +1,7 @@
-"""DRA devices as a held resource. `Devices` is their allocator, and `ClaimWrites` their step before the bind."""
+"""Connects DRA devices to the scheduler as a held resource.
+
+`Devices` has their state and chooses them, and `ClaimWrites` writes the claims before a bind.
+"""
 
 from typing import TYPE_CHECKING, ClassVar, override
 
@@ -67,9 +70,12 @@ class HeldDevices(HeldResource):
 
     @override
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
-        """Return the placeholder `pods`, with each claim of the surviving pod `like` replaced by an unused one.
+        """Return the placeholder `pods` for a gang's lost pods, changed to name the claims that the lost pods probably
+        had.
 
-        The new claim has a similar name, and is shared by as many pods as the original.
+        The placeholders are copies of the surviving pod `like`, so they name its claims. Each such claim is replaced by
+        an unused claim whose name differs only in its last number, if there is one. If several pods share the original
+        claim, the same number of placeholders share each new claim.
         """
         assert like.devices is not None
         prefix, claims = f"{like.namespace}/", self._devices.claims

@@ -1,6 +1,7 @@
-"""The inventory: device classes, pools, and the devices that each node can use.
+"""The inventory of DRA devices: device classes, pools, and the devices that each node can use.
 
-Events mark pools and nodes as outdated, and `settle` reads them once. `offers` turns the devices into resources.
+Events only mark pools and nodes as outdated. `Inventory.settle` then reads them, once for a whole batch of events. The
+module `offers` converts the devices to resource amounts.
 """
 
 import logging
@@ -59,7 +60,7 @@ class Inventory:
     """The DRA devices of the cluster: device classes and taint rules by name, and pools by driver and name.
 
     - `backing`: maps each extended resource to the device class that backs it.
-    - `offered`: what each node offers beyond its allocatable resources.
+    - `offered`: the resource amounts that each node has through its DRA devices, by node name.
     - `counts_requests`: if set, pods are charged for what their claims request, as in Volcano.
 
     Five counters invalidate caches. Each grows on these events:
@@ -100,7 +101,7 @@ class Inventory:
     # ------------------------------------------------------------------ events
 
     def class_came(self, obj: DeviceClass) -> str:
-        """Add or replace a class. Returns what is wrong with it, or ""."""
+        """Add or replace a DeviceClass. Return why it is invalid, or ""."""
         name, known = obj.metadata.name, self.classes.get(obj.metadata.name)
         if known is None or (known.obj.spec, known.obj.metadata.uid) != (obj.spec, obj.metadata.uid):
             self.classes[name] = Class(obj)
@@ -133,7 +134,10 @@ class Inventory:
                 self._outdated_pools.update({pool: None for pool in self.pools.values() if pool.is_selected_by(each)})
 
     def node_changed(self, name: str) -> None:
-        """Mark a node whose object, or whose pods' devices, changed."""
+        """Mark a node, so that the next `settle` recomputes its devices and their resource amounts.
+
+        Call this when the Node object has changed, or when a device of one of its pods has disappeared.
+        """
         if self.pools:
             self._outdated_nodes.add(name)
 
@@ -143,15 +147,16 @@ class Inventory:
             self._outdated_classes.update(self.classes)
 
     def pool(self, driver: str, name: str) -> Pool:
-        """Return a pool, which is empty if no slice names it."""
+        """Return the pool with this driver and name. If no ResourceSlice has named it yet, create an empty pool."""
         pool = self.pools.get((driver, name))
         if pool is None:
             pool = self.pools[driver, name] = Pool(driver, name)
         return pool
 
     def used(self, pool: Pool, *, is_freed: bool) -> None:
-        """Invalidate the cached results that depend on a pool's usage. Pass `is_freed` if devices were released for
-        good.
+        """Invalidate the cached results that depend on a pool, after devices of the pool were taken or released.
+
+        Pass `is_freed` if devices were really released, and not just in a dry run. Blocked jobs are then tried again.
         """
         state = self._cluster_state
         if not pool.slices:
@@ -169,7 +174,11 @@ class Inventory:
     # ------------------------------------------------------------------ questions
 
     def site(self, node_name: str) -> Site:
-        """Return the pools and devices that a node can use. Those with binding conditions come last."""
+        """Return (pool, devices) pairs for the devices that a node can use, in the order in which the allocator tries
+        them.
+
+        Pools that have devices with binding conditions come last.
+        """
         site = self._sites.get(node_name)
         if site is None:
             parts = self._at.get(node_name, {}).items()
@@ -178,7 +187,9 @@ class Inventory:
         return site
 
     def pools_of(self, class_name: str) -> set[Pool]:
-        """Return the pools that have devices of a class, or for which its selectors fail."""
+        """Return the pools that have devices of a DeviceClass, and the pools on which a selector of that class gives an
+        error.
+        """
         members = self._members.get(class_name)
         return set() if members is None else members.devices.keys() | members.failing
 
@@ -188,7 +199,10 @@ class Inventory:
         return self.version + self.wide_version + self._clock
 
     def versions(self) -> IntArray:
-        """Return a version for each node row. It changes with the node's devices and the usage of its local pools."""
+        """Return an array with a version number for each node row.
+
+        A node's number changes with the node's devices, and with the usage of the pools that only this node can use.
+        """
         state = self._cluster_state
         if len(self._versions) < state.nodes.n or self._epoch != state.epoch:
             self._clock, self._epoch = self._clock + 1, state.epoch
@@ -203,7 +217,10 @@ class Inventory:
     # ------------------------------------------------------------------ reading what is outdated
 
     def settle(self) -> list[Node]:
-        """Read the outdated pools and classes. Returns the nodes whose offer has to be written to the node table."""
+        """Reread the pools, classes and nodes that events have marked as outdated.
+
+        Return the nodes whose device resources may have changed. The caller must write their amounts to the node table.
+        """
         state = self._cluster_state
         # A pod or queue may name a new resource.
         has_new_names = bool(self.classes) and self._space_version != state.space.version
@@ -285,7 +302,7 @@ class Inventory:
             self.pools.pop((pool.driver, pool.name), None)
 
     def _link(self, pool: Pool, name: str) -> None:
-        """Record which devices of a pool a node reaches."""
+        """Record which devices of a pool the node `name` can use."""
         devices: Sequence[Device] = pool.devices
         node = self._cluster_state.nodes_by_name.get(name)
         if not pool.node_name:

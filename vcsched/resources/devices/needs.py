@@ -1,4 +1,4 @@
-"""Needs: what the claims of a pod require of a node, and what keeps the pod from every node (spec 06 §2.17)."""
+"""Computes what a pod's ResourceClaims require of a node, or why they rule out all nodes (spec 06 §2.17)."""
 
 from collections.abc import Hashable
 from functools import lru_cache
@@ -31,8 +31,8 @@ class Needs:
     def of(self, task: Task) -> DeviceNeed:
         """Return what a pod's claims require of a node now.
 
-        If only this pod uses a claim, the claim counts as unallocated until its allocation is written to the API
-        server.
+        A claim that already has devices restricts the pod to the nodes that can use them. Devices that are chosen, but
+        not yet in the claim's status, count only if other pods share the claim.
         """
         own = task.devices
         assert own is not None
@@ -80,7 +80,10 @@ class Needs:
         return self._inventory.freed
 
     def _flaw(self, spec: Spec | None) -> tuple[str, bool]:
-        """Return why a claim cannot be allocated, or "", and whether that is a missing device class."""
+        """Return (why a claim with this spec cannot be allocated, whether the cause is a missing DeviceClass).
+
+        The text is "" if the spec and its classes are valid.
+        """
         if spec is None:
             return "", False
         for option in spec.options:
@@ -92,7 +95,7 @@ class Needs:
         return spec.flaw, False
 
     def _problem(self, task: Task, claim: ResourceClaim) -> str:
-        """Return why a claim keeps its pod from every node, or ""."""
+        """Return why a pod cannot be placed on any node because of the state of `claim`, or ""."""
         if claim.is_extended:
             is_stale = task.uid not in claim.holders and (claim.is_writing or not claim.is_open)
             return f"resource claim {claim.key} of an earlier attempt is being deallocated" if is_stale else ""

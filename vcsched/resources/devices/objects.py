@@ -1,4 +1,4 @@
-"""The objects of dynamic resource allocation in dumps and recordings."""
+"""Rebuilds the DRA API objects from the cluster state, for cache dumps and recordings."""
 
 from collections.abc import Iterator
 from typing import TYPE_CHECKING

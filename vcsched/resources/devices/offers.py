@@ -25,17 +25,18 @@ if TYPE_CHECKING:
     from vcsched.model.rules.devices.pools import Device, Pool
 
 type Parts = dict[int, tuple[Counter[tuple[str, str]], Counter[str]]]
-"""Cache of the offered amounts and the device count per class of a list of devices, by the list's `id`.
+"""A cache of two sums over a list of devices, by the list's `id`.
 
-The nodes of a pool that spans several nodes share one list.
+The sums are the amounts by (class, capacity), and the number of devices by class. Nodes that can use the same devices
+of a pool share one list, so these sums are computed once for all of them.
 """
 
 
 class _NodeFacts(NamedTuple):
     """What `Offers.read_node` has recorded about one node's devices.
 
-    - `plugins`: a pair for each extended resource that a device plugin serves on the node. The flag says whether the
-      node also has DRA devices for that resource.
+    - `plugins`: a (resource name, flag) pair for each DRA-backed extended resource that a device plugin serves on the
+      node. The flag says whether the node also has DRA devices for that resource.
     - `sizes`: a (class, number of devices) pair for each class.
     - `wide`: the amounts that the node offers from pools that span several nodes.
     """
@@ -48,10 +49,12 @@ class _NodeFacts(NamedTuple):
 class Offers:
     """Computes the resource amounts that nodes offer for their DRA devices.
 
-    - `names`: maps (class, capacity) to a list of resource names. The capacity "" stands for the number of devices. Its
-      list has `deviceclass/<class>` first, and then the extended resources that the class backs.
-    - `plugins`: how many nodes have each pair of `_NodeFacts.plugins`.
-    - `sizes`: how many nodes have each pair of `_NodeFacts.sizes`.
+    - `names`: maps (class name, capacity name) to the resources in which that capacity is counted. The capacity ""
+      stands for the number of devices. Its resources are `deviceclass/<class>`, and then the extended resources that
+      the class backs.
+    - `plugins`: counts the nodes on which a device plugin serves an extended resource, by (resource name, whether the
+      node also has DRA devices for it).
+    - `sizes`: counts the nodes by (class name, number of devices of that class on the node).
     """
 
     def __init__(self) -> None:
@@ -63,9 +66,10 @@ class Offers:
         self._wide: dict[str, float] = {}  # the sum of `wide` over all nodes
 
     def name_resources(self, backing: Mapping[str, str], known: Collection[str]) -> bool:
-        """Recompute the attribute `names`, and return whether it changed.
+        """Recompute `names`, which says in which resources the devices of each class count. Return whether it changed.
 
-        `known` has the resources that have a table column.
+        `backing` maps each extended resource to the DeviceClass that backs it. `known` has the resources that have a
+        table column.
         """
         names: dict[tuple[str, str], list[str]] = {}
         for profile in self.weights.profiles:
@@ -99,13 +103,19 @@ class Offers:
         return found
 
     def served_by_plugins(self, node_name: str) -> list[str]:
-        """Return the extended resources that a device plugin serves on a node, so that no device counts in them."""
+        """Return the DRA-backed extended resources that a device plugin serves on a node.
+
+        On that node, DRA devices are not counted in these resources.
+        """
         facts = self._facts.get(node_name)
         return [] if facts is None else [name for name, _ in facts.plugins]
 
     def read_node(self, node: Node, site: Mapping[Pool, Sequence[Device]], parts: Parts) -> Amounts:
-        """Record and return the amounts that a node offers for the devices in `site`. Call `forget` for the
-        node first.
+        """Return the resource amounts that a node has through its DRA devices, and add the node to this object's
+        counts.
+
+        `site` has the devices that the node can use, by pool. `parts` is a cache that calls for different nodes can
+        share. If the node was read before, call `forget` first.
         """
         offer: Counter[tuple[str, str]] = Counter()
         wide: Counter[tuple[str, str]] = Counter()
@@ -141,9 +151,10 @@ class Offers:
                 self._wide[name] = total
 
     def overcounted(self, wide_pools: Iterable[Pool]) -> Amounts:
-        """Return, by resource, how much too high the sum of all nodes' offers is.
+        """Return, by resource, how much the sum over all nodes exceeds the devices that really exist.
 
-        A device that several nodes can use is counted once in each node's offer.
+        The excess comes from `wide_pools`, the pools that span several nodes. Each of their devices counts on every
+        node that can use it.
         """
         once = self.amounts(item for pool in wide_pools for item in self.weights.offer(pool, pool.devices).items())
         return {name: max(0.0, amount - once.get(name, 0.0)) for name, amount in self._wide.items()}
@@ -155,9 +166,10 @@ def has_plugin(node: Node, resource: str) -> bool:
 
 
 def _lost_devices(node: Node) -> Amounts:
-    """Return what a node's pods are charged for devices that are no longer published.
+    """Return what a node's pods are charged for devices that have disappeared from the ResourceSlices.
 
-    The node goes on offering these amounts. Otherwise the charge for a lost device would block a working device.
+    These amounts are added to what the node has. For example, a node with 8 GPUs still counts 8 after the GPU of a
+    running pod disappears. Otherwise that pod's charge would use up one of the 7 working GPUs.
     """
     lost: Amounts = {}
     for task in node.tasks.values():

@@ -1,4 +1,4 @@
-"""Sentences about the claims of a pod that fits no node: which claim, class and selector, and how many devices."""
+"""Explains to users why a pod's ResourceClaims fit no node, naming the claim, class or selector at fault."""
 
 from collections import Counter
 from typing import TYPE_CHECKING
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from vcsched.resources.devices.inventory import Inventory
 
 SHOWN = 200
-"""The most characters of an expression in a sentence."""
+"""The most characters of a CEL expression that a message quotes."""
 
 
 def about_devices(devices: Devices, task: Task) -> str:
@@ -82,9 +82,9 @@ def _about_spec(inventory: Inventory, spec: Spec) -> str:
 
 
 def _matching(inventory: Inventory, option: Option) -> tuple[list[Device], str]:
-    """Return the devices that could serve a request, and a text.
+    """Return (the devices that could serve a device request if they were free, an explanation).
 
-    The text explains why these devices are too few. It is "" if there are enough.
+    The explanation says why no node has enough such devices. It is "" if there are enough.
     """
     of = inventory.classes[option.class_name]
     left = [device for pool in inventory.pools.values() for device in pool.devices]

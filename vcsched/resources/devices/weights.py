@@ -1,11 +1,12 @@
-"""Computes how much each device counts in the resource of each class, and what nodes offer as a result.
+"""Computes the *weight* of each DRA device: how much it counts in the resource `deviceclass/<class>` of each class.
 
 A whole device counts 1 in every class that selects it. A partition, such as a MIG instance, counts by the shared
 counters that it consumes. The largest device of a class counts 1, and a partition that consumes half as much counts
 0.5.
 
-A partition also counts in the classes of the devices that it competes with. So partitions and whole GPUs are one
-resource. Devices that can be allocated at the same time never weigh more than the node's offer.
+A partition also counts in the classes of the devices that consume the same counters. For example, a MIG instance counts
+as a fraction of a GPU in the class of whole GPUs, so one limit covers both. A node's amount of a resource is at least
+the total weight of any devices that can be allocated there at the same time.
 """
 
 import math
@@ -23,7 +24,10 @@ if TYPE_CHECKING:
     from vcsched.model.rules.devices.pools import Device, Pool
 
 SHARES_OF_ONE = 1_000
-"""How many times a node offers a device that allows several allocations. Each allocation counts 1."""
+"""A node counts a device that allows several allocations as this many devices.
+
+Each allocation is charged as one device. If the node counted the device once, it would look full after one allocation.
+"""
 
 _ROUNDING = 1e-6
 _encode = msgspec.json.Encoder().encode
@@ -52,10 +56,10 @@ class Profile:
 
 
 class _Partitions:
-    """The shared counter sets of one pool's partitionable devices.
+    """Computes the weights of one pool's partitions, such as MIG instances, from the shared counters that they consume.
 
     `used[device][counter set]` is the fraction of the set that the device consumes, averaged over the set's counters.
-    The average is used because with the maximum, the partitions of one set could add up to more than 1.
+    With the maximum in place of the average, the fractions of partitions that fit together could add up to more than 1.
     """
 
     def __init__(self, pool: Pool, members: Mapping[str, Sequence[Device]]) -> None:
@@ -82,17 +86,19 @@ class _Partitions:
         return counts
 
     def most(self, class_name: str, devices: Sequence[Device]) -> int:
-        """Return the largest total weight in one class that can be allocated at once from the partitions in
-        `devices`.
+        """Return an upper bound on the total weight, in one class, of the partitions in `devices` that can be in use at
+        once.
+
+        The result is in thousandths. Partitions overlap, so it is usually less than the sum of their weights.
         """
         reached = {counter_set for device in devices for counter_set in self.used.get(device.name, ())}
         return math.ceil(ONE * len(reached & self.sets[class_name]) / self.unit[class_name] - _ROUNDING)
 
 
 class Weights:
-    """Stores a `Profile` for every device that counts in some class. The profile has the device's weight in each class.
+    """Stores the weight of every DRA device: how much the device counts in the resource of each DeviceClass.
 
-    `profiles` counts the pools that have each profile.
+    Devices with the same weights share a `Profile`. `profiles` counts the pools that have each profile.
     """
 
     def __init__(self) -> None:
@@ -102,13 +108,17 @@ class Weights:
         self._interned: WeakValueDictionary[Hashable, Profile] = WeakValueDictionary()
 
     def of(self, pool: Pool, name: str) -> Profile | None:
-        """Return the profile of a device, or None if it is not published or in no class."""
+        """Return the profile of the device `name` of a pool. Return None if no slice has the device, or it counts in no
+        class.
+        """
         profiles = self._of.get(pool)
         return None if profiles is None else profiles.get(name)
 
     def read(self, pool: Pool, members: Mapping[str, Sequence[Device]], *, by_counters: bool) -> None:
         """Compute the weights of a pool's devices. `members` maps each class name to the devices that the class
         selects.
+
+        With `by_counters`, a partition counts as a fraction of a device. Otherwise every device counts 1.
         """
         classes: dict[str, tuple[str, ...]] = {}
         for class_name, devices in sorted(members.items()):
@@ -136,8 +146,10 @@ class Weights:
         return profile
 
     def offer(self, pool: Pool, devices: Sequence[Device]) -> Counter[tuple[str, str]]:
-        """Return the amounts that `devices` of a pool offer, by (class, capacity). The capacity "" is the number of
-        devices.
+        """Return how much `devices` of a pool add to a node's resources, in thousandths, by (class name, capacity
+        name).
+
+        The capacity "" stands for the number of devices.
         """
         profiles, partitions = self._of.get(pool, {}), self._partitions.get(pool)
         offer: Counter[tuple[str, str]] = Counter()

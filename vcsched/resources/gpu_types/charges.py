@@ -1,8 +1,8 @@
-"""`ClusterState.gpu_types`: adds amounts per GPU type to what nodes offer and to what pods request.
+"""`ClusterState.gpu_types`, which adds amounts per GPU type to the resources of nodes and to the requests of pods.
 
-A placed pod is charged for the GPU type that it has. A pending pod has a *scope*: the set of types that it can use. A
-pending pod requests each column that includes all types of its scope. It counts as demand in each column that includes
-any of them.
+A placed pod is charged for the GPU type that it has. A pending pod has a *scope*: the set of types that it can use. It
+requests the columns that it is certain to use, and counts as demand in the columns that it might use. For example, a
+pod that can use a100 or h100 requests the column for `a100|h100`, and is also demand for `a100` and for `h100`.
 
 GPU types are not a `HeldResource`, because no filter needs them. Forms keep their requests without types, so types do
 not slow down the node search.
@@ -32,7 +32,10 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 MOST_SETS: Final = 16
-"""The maximum number of columns for sets of several GPU types. Beyond it, a pod counts in a larger set."""
+"""The most columns for sets of several GPU types, such as `nvidia.com/gpu:a100|h100`.
+
+If a pod's set of types gets no column, the pod still counts in the columns of larger sets, and in the plain resource.
+"""
 
 
 class _GpuNode(NamedTuple):
@@ -68,7 +71,7 @@ class GpuTypes:
         self._requests: WeakValueDictionary[Hashable, Request] = WeakValueDictionary()
 
     def configure(self, rules: TypeRules) -> None:
-        """Set the rules of a new configuration."""
+        """Apply the rules of a new scheduler configuration. `is_autoscaled` keeps its present value."""
         self._set_rules(rules._replace(is_autoscaled=self._rules.is_autoscaled))
 
     def set_autoscaled(self, is_autoscaled: bool) -> None:
@@ -83,7 +86,7 @@ class GpuTypes:
     # ------------------------------------------------------------------ nodes
 
     def read_node(self, node: Node, amounts: Amounts) -> None:
-        """Take in what a node offers. A deleted one offers nothing."""
+        """Record the GPU types of a new or changed node, whose resources are `amounts`. Pass {} for a deleted node."""
         before = self._nodes.pop(node, None)
         if offer := offer_by_type(self._state.part(Devices).inventory, node, amounts):
             self._nodes[node] = _GpuNode(tuple(offer), offer, amounts, node.labels, node.obj.spec.taints)
@@ -104,7 +107,11 @@ class GpuTypes:
     # ------------------------------------------------------------------ pods
 
     def request_of(self, task: Task, plain: Request, node: Node | None) -> Request:
-        """Return the request `plain` with amounts per GPU type added, for a task on `node` or without a node."""
+        """Return a task's request `plain`, which has no GPU types, with the amounts per GPU type added.
+
+        These are the types that the task gets on `node`. If `node` is None, they are the types that it requests while
+        it is pending.
+        """
         bases = self.columns.of_base
         if not bases or not any(amount > 0 and column in bases for column, amount in (plain.most or plain).items):
             return plain
@@ -121,13 +128,15 @@ class GpuTypes:
         return self._placed(pending, known.types, _device_types(task) if len(known.types) > 1 else ())
 
     def last_charge(self, task: Task) -> Request:
-        """Return the request that a finished pod had on its node."""
+        """Return the request of a finished pod with the GPU type that it had on its node."""
         if task.request.types is None:
             return task.request
         return self.on_node(task, task.request, self._state.nodes_by_name.get(task.node_name))
 
     def _placed(self, pending: Request, offered: tuple[str, ...], devices: tuple[str, ...] = ()) -> Request:
-        """Return the request that a `pending` request becomes on a node with the `offered` GPU types.
+        """Return the request of a pod once it is placed on a node that has the GPU types `offered`.
+
+        `pending` is the pod's request before it was placed.
 
         A node may have several types of one GPU resource. The amount is then split in proportion to `devices`, which
         has the type of each device that the pod got.
@@ -159,9 +168,10 @@ class GpuTypes:
         return found
 
     def _confined(self, asked: Amounts, scope: frozenset[int]) -> Amounts:
-        """Return the GPU amounts in `asked` under the names of the type columns that a pod is certain to use.
+        """Convert a pending pod's GPU requests `asked` to amounts in the type columns that the pod is certain to use.
 
-        `scope` has the GPU types that the pod can use. A column qualifies if it includes all of these types.
+        `scope` has the GPU types that the pod can use, and a column is certain if it includes all of them. For a pod
+        that can use a100 or h100, that is the column for `a100|h100`, but not the column for `a100`.
         """
         self._note_sets(scope)
         names, found = self._space.names, {}
@@ -171,9 +181,10 @@ class GpuTypes:
         return found
 
     def _note_sets(self, scope: frozenset[int]) -> None:
-        """Request a column for `scope`, the set of GPU types that a pod can use.
+        """Note that `scope`, the set of GPU types that a pod can use, needs a resource column. The next `settle` adds
+        it.
 
-        No column is needed for a single type, or for all types.
+        No column is added for a single type or for all types, because these have columns already.
         """
         names = self._space.names
         for base, members in self.columns.of_base.items():
@@ -199,7 +210,11 @@ class GpuTypes:
         return self._has_news() or (self._scopes.depend_on_queues and bool(self._state.touched))
 
     def settle(self) -> None:
-        """Give new types and scopes their columns, and charge the pods again whose types have changed."""
+        """Bring the GPU types up to date before a session.
+
+        Add resource columns for new types and new sets of types. Recompute the requests of the pods whose types may
+        have changed.
+        """
         state = self._state
         for job in list(state.touched.values()) if self.columns.typed else []:
             with state.object_faults.isolate(job):

@@ -1,4 +1,7 @@
-"""Finds the types of a node's GPUs, from its label or else from its DRA devices, which may be of several types."""
+"""Finds the types of a node's GPUs, from the node's product label or from its DRA devices.
+
+With DRA devices, one node may have several types.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -13,7 +16,9 @@ if TYPE_CHECKING:
 
 
 def devices_by_type(inventory: Inventory, node: Node) -> dict[str, list[Device]]:
-    """Return the DRA devices of a node that count as GPUs."""
+    """Return a node's DRA devices that count as GPUs, by GPU type. Devices that other nodes can use too are left
+    out.
+    """
     found: dict[str, list[Device]] = {}
     if node.name not in inventory.offered:
         return found
@@ -33,7 +38,10 @@ def type_of_node(inventory: Inventory, node: Node) -> str:
 
 
 def offer_by_type(inventory: Inventory, node: Node, amounts: Amounts) -> Amounts:
-    """Return the GPUs in a node's `amounts` by typed resource name. Devices that several nodes share get no type."""
+    """Return how many GPUs of each type a node has, under names such as `nvidia.com/gpu:h100`.
+
+    `amounts` has the node's resources without types. Devices that several nodes can use get no type.
+    """
     gpus = {name: amount for name, amount in amounts.items() if amount > 0 and is_gpu(name) and not is_typed(name)}
     if not gpus:
         return gpus

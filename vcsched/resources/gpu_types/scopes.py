@@ -7,8 +7,8 @@ The scope depends on:
 - the selectors of the pod's claims;
 - queue capabilities of 0.
 
-Cordons and outages are ignored, so a scope rarely changes. With an autoscaler, a scope can also include known types
-that no node has at present.
+Cordons and outages are ignored, so a scope rarely changes. With an autoscaler, a scope can also include a type that has
+a column but that no node has at present, because such nodes could be added.
 """
 
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -39,7 +39,13 @@ _CACHED: Final = 1_000  # selections; with more, the next change of a node drops
 
 
 class TypeRules(NamedTuple):
-    """Whether GPU types are enabled, and which of the rules that narrow a pod's types the configuration enforces."""
+    """The configuration that decides which GPU types a pod can use.
+
+    - `is_on`: whether GPUs are counted by type at all.
+    - `taints`, `affinity`, `capabilities`: whether the scheduler enforces taints, node affinity and queue capabilities.
+      Only a rule that is enforced can rule a type out.
+    - `is_autoscaled`: whether an autoscaler may add nodes of types that the cluster lacks now.
+    """
 
     is_on: bool = True
     taints: bool = True
@@ -74,7 +80,9 @@ class Scopes:
         return before != (self.largest, self._by_rule, self._by_selectors)
 
     def follow_queues(self) -> bool:
-        """Read which types each queue may not use. Returns whether that has changed."""
+        """Reread which GPU types each queue may not use, because of a capability of 0. Return whether that has
+        changed.
+        """
         before, self._barred = self._barred, {}
         for name, capabilities in self._state.limits.by_queue().items():
             if barred := [column for each in capabilities for column in self._columns.typed if each.most[column] <= 0]:
@@ -170,10 +178,11 @@ class Scopes:
 
 
 def _would_accept(rule: NodeRule, name: str) -> bool:
-    """Return whether a node rule would accept a new node of the GPU type `name`.
+    """Return whether a pod's node selector and affinity (`rule`) would accept a new node of the GPU type `name`.
 
-    The rule must either name the type, or restrict nothing but the zone. A condition on any other label may be meant to
-    select another GPU type.
+    No such node exists, so its other labels are unknown. The answer is True if the rule has a condition on the GPU type
+    that accepts this type, or if the rule restricts nothing but the zone. Otherwise it is False, because a condition on
+    another label, such as a node pool, may be meant to select another type.
     """
     gpu_type = split_name(name)[1][0]
     for parts in rule.alternatives:

@@ -1,4 +1,7 @@
-"""Where the pods of a PodGroup will be allowed to run, for the time before admission when they do not exist yet."""
+"""Reads the node selector, affinity and tolerations that a PodGroup's annotation states for its future pods.
+
+They show which GPU types a job can use before it is admitted, when its pods do not exist yet.
+"""
 
 from functools import lru_cache
 

@@ -1,4 +1,7 @@
-"""Numatopologies: what agents report about the CPUs of their nodes (spec 02 §10.10, 07 §1.2-1.3)."""
+"""Event handlers for Numatopology objects, in which an agent on each node reports the node's CPUs and their use.
+
+Spec 02 §10.10, 07 §1.2-1.3.
+"""
 
 import math
 from typing import TYPE_CHECKING
@@ -52,7 +55,9 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def as_objects(numa: NumaNodes) -> Iterator[Numatopology]:
-    """Yield a Numatopology for each report in force, so that a recording can restore the reports."""
+    """Yield a Numatopology object for the current report of each node, so that a replay of a recording starts with
+    them.
+    """
     for name, report, pods in numa.reports():
         spec = NumatopologySpec(
             policies=NumaPolicies(cpu_manager=report.cpu_manager, topology_manager=report.policy),

@@ -115,7 +115,8 @@ class HeldCpus(HeldResource):
 
     @override
     def for_recording(self, obj: Object) -> Object | None:
-        """Return `obj` if it is a node's first Numatopology. Return None for later ones, which only result from
-        placements.
+        """Return `obj` if it is a node's first Numatopology, so that it is recorded. Otherwise return None.
+
+        Later reports only reflect where pods were placed, and a replay makes its own placements.
         """
         return None if self._numa.has_report(obj.metadata.name) else obj

@@ -1,13 +1,14 @@
 """Tracks the free CPUs of nodes whose kubelets pin CPUs (spec 07 §1.3).
 
-An agent on each node reports the kubelet's allocations, some seconds late. Until a report includes a pod, the CPUs
-chosen for that pod are withheld from other pods. The choice is recorded in a pod annotation, so it survives a scheduler
-restart. The CPUs of a pod that a session has evicted count as free, so that the victim search sees what an eviction
-gains.
+An agent on each node reports which CPUs the kubelet has given to which pods, some seconds late. So the scheduler
+predicts each pod's CPUs, and withholds them from other pods until a report includes the pod. The prediction is recorded
+in a pod annotation, so it survives a scheduler restart. The CPUs of a pod that a session has evicted count as free, so
+that the victim search sees what an eviction gains.
 
-Each distinct CPU state has an id, called its *number*. Filters read only a node's number, from the column `numa` of the
-node table. Nodes with the same hardware, policies and free CPUs share a number, so a search evaluates them once. For
-each number and pod request, a cache has the CPUs that the pod gets and the node's resulting number.
+A node's *CPU state* consists of its hardware, its kubelet's policies and its free CPUs. Each distinct state has an id,
+which the code calls its `number`. Filters read only this id, from the column `numa` of the node table, so nodes in the
+same state are evaluated once. For each state and pod request, a cache has the CPUs that the pod gets and the id of the
+resulting state.
 """
 
 from collections import defaultdict
@@ -77,7 +78,9 @@ class NumaNodes:
             self._steps.clear()
 
     def known(self, number: float) -> Cpus | None:
-        """Return the CPU state that a number of the column `numa` stands for, or None if there is none."""
+        """Return the CPU state that has the id `number`, a value of the node table's column `numa`; None if there is
+        none.
+        """
         return self._cpus.get(int(number))
 
     def told(self, name: str) -> tuple[Cpus | None, Cpus | None, Mapping[Task, int]]:
@@ -156,10 +159,11 @@ class NumaNodes:
         self._update_number(node)
 
     def _guess_reported_pods(self, node: Node, counted: Mapping[str, int]) -> None:
-        """Guess which pods a node's report includes, if the agent names no pods.
+        """Guess which pods a node's report already includes, for an agent that reports free CPUs but names no pods.
 
-        `counted` has the pods that were guessed for the previous report. The guess is the first of these sets that
-        needs no more CPUs than the report shows as used:
+        Only pods for which the scheduler chose CPUs are considered. `counted` has the pods that were guessed for the
+        previous report. The guess is the first of these sets of pods that needs no more CPUs than the report shows as
+        used:
 
         - the bound pods and the `counted` pods;
         - only the bound pods;
@@ -200,8 +204,10 @@ class NumaNodes:
         return give(cpus.layout, free, cpus.policy, (*wanted.inits, *wanted.containers), ending=wanted.ending)
 
     def given_within(self, number: float, wanted: Wanted, within: int) -> int:
-        """Return the CPUs that a pod would get from the mask `within`, in the CPU state `number`; 0 if there are too
-        few.
+        """Return the CPUs that a pod would get if it could use only the CPUs in the bit set `within`; 0 if these are
+        too few.
+
+        `number` is the id of the node's CPU state.
         """
         cpus = self.known(number)
         return 0 if cpus is None else self._give(cpus.without(~within), wanted).cpus
@@ -219,8 +225,9 @@ class NumaNodes:
         return not self.given(self._number(cpus._replace(free=cpus.layout.every)), wanted).refused
 
     def moved(self, task: Task, old: Node | None, new: Node | None, is_tried: bool) -> None:
-        """Free a pod's CPUs on the node `old`. If the placement is tentative (`is_tried`), also choose CPUs on the node
-        `new`.
+        """Update the pinned CPUs of a pod that has moved from the node `old` to the node `new`. Either may be None.
+
+        The pod's CPUs on `old` are freed. CPUs on `new` are chosen only if a session is placing the pod (`is_tried`).
         """
         if old is not None and task.cpus is not None:
             self.release(task, old)
@@ -253,7 +260,10 @@ class NumaNodes:
         self._table.cells.numa[node.row] = self.number_of(node)
 
     def follow(self, task: Task) -> None:
-        """Update the CPUs of a pod after the API server has reported its node or its end."""
+        """Update a pod's pinned CPUs after the watch has shown the pod's node or its end.
+
+        If an earlier scheduler process bound the pod, its CPUs are read from its annotation.
+        """
         if task.node is None:
             task.cpus = None
             return
@@ -288,9 +298,9 @@ class NumaNodes:
         return not self.is_loose and bool(self._departed(node.name))
 
     def hide_departed(self, node: Node) -> None:
-        """Treat the CPUs that a node still reports for departed pods as free, until `unhide_departed`.
+        """Make filters treat as free the CPUs that a node's agent still reports for pods which have left the node.
 
-        CPUs whose release is overdue stay used.
+        CPUs whose release is overdue stay used. `unhide_departed` undoes this.
         """
         self._hiding.add(node.name)
         self.leftovers.follow(node.name)
@@ -312,11 +322,15 @@ class NumaNodes:
     # ------------------------------------------------------------------ simulations
 
     def unpin(self, task: Task, node: Node) -> None:
-        """Free the CPUs of a departed pod in a node's report, as the node's agent would."""
+        """Mark the CPUs of a pod that has left as free in the node's report. For simulations, in which no agent would
+        do so.
+        """
         self._unpin(node, (task.uid, task.key))
 
     def unpin_departed(self) -> None:
-        """Free the CPUs of all departed pods in the reports of all nodes, as the agents would."""
+        """Mark the CPUs of all pods that have left their nodes as free in the reports. For simulations, which have no
+        agents.
+        """
         for name in list(self._pods):
             if departed := self._departed(name):
                 self._unpin(self._cluster_state.nodes_by_name[name], departed)

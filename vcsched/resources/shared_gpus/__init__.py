@@ -1,1 +1,1 @@
-"""Shared devices: the cards of each node, who holds what of them, and which of them a pod would get."""
+"""Shared GPUs and NPUs: tracks the cards of each node and the pods' shares of them, and chooses cards for new pods."""

@@ -22,7 +22,10 @@ if TYPE_CHECKING:
 
 
 def amounts_of(kind: Kind, grants: Iterable[Grant]) -> Amounts:
-    """Return the memory and cores of some grants, in thousandths. Only some kinds have such resources."""
+    """Return the total card memory and cores of `grants`, in thousandths, by resource name.
+
+    The result is empty for a kind of device whose memory and cores are not charged to queues.
+    """
     if not kind.memory:
         return {}
     memory = cores = 0
@@ -32,17 +35,18 @@ def amounts_of(kind: Kind, grants: Iterable[Grant]) -> Amounts:
 
 
 def taken(task: Task, grants: Iterable[tuple[Pool, list[Grant]]]) -> Amounts:
-    """Return the card memory and cores that a pod is charged. `grants` pairs each pool of a node with the pod's grants
-    there.
+    """Return the card memory and cores that a pod is charged for its shares of cards on one node.
+
+    `grants` has a pair for each kind of device: the node's cards of that kind, and the pod's shares of them.
     """
     charges = [exactly(amounts_of(pool.board.kind, each)) for pool, each in grants if pool.is_counted and each]
     return at_least_asked(task, all_of(charges).most)
 
 
 def at_least_asked(task: Task, amounts: Amounts) -> Amounts:
-    """Return `amounts`, with each amount raised to at least the pod's request.
+    """Return the card `amounts`, each raised to at least what the pod's spec requests of that resource.
 
-    The kubelet counts the full request, even if the pod is granted less.
+    The kubelet counts the full request against the node, even if the pod is granted less.
     """
     asked = task.form.as_asked().request
     return {name: max(amount, asked.get(name)) for name, amount in amounts.items()}
@@ -51,8 +55,8 @@ def at_least_asked(task: Task, amounts: Amounts) -> Amounts:
 class CardSizes:
     """Tracks the distinct card models of the cluster, to compute bounds on a pending pod's charge.
 
-    The bounds are cached by need. When a card model appears or disappears, the cache is cleared and `has_changed` is
-    set.
+    The bounds are cached by `Need`, which is what a pod requests of shared cards. When a card model appears or
+    disappears, the cache is cleared and `has_changed` is set.
     """
 
     def __init__(self) -> None:
@@ -61,7 +65,7 @@ class CardSizes:
         self.has_changed = False
 
     def replace(self, old: Iterable[Pool], new: Iterable[Pool]) -> None:
-        """Take in a change of one node's pools."""
+        """Update the known card models after one node's cards have changed from `old` to `new`."""
         before = set(self._cards)
         self._cards += Counter(_cards_of(new))
         self._cards -= Counter(_cards_of(old))
@@ -70,7 +74,7 @@ class CardSizes:
             self.has_changed = True
 
     def bounds(self, need: Need, kinds: Mapping[str, Kind]) -> Charge:
-        """Return the least and the most that a pod with this need can take."""
+        """Return the least and the most card memory and cores that a pending pod with this `need` could be charged."""
         found = self._bounds.get(need)
         if found is None:
             if len(self._bounds) >= MOST_NEEDS:
@@ -80,9 +84,9 @@ class CardSizes:
         return found
 
     def least_memory(self, asked: Mapping[str, float]) -> Amounts:
-        """Return the least card memory that the requests in `asked` can take.
+        """Return the least card memory that pods with the summed resource requests `asked` could be charged.
 
-        A percentage of a card is converted with the memory of the smallest card.
+        A request for a percentage of a card, or for a whole card, is converted with the memory of the smallest card.
         """
         least: Amounts = {}
         for kind, card, is_counted in self._cards:

@@ -1,4 +1,4 @@
-"""Which cards a pod would get on nodes in a given state."""
+"""Chooses the shared cards that a pod would get on a node, given the present usage of the node's cards."""
 
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -20,7 +20,10 @@ if TYPE_CHECKING:
 MOST_NEEDS, MOST_OUTCOMES = 10_000, 200_000
 
 Barred = tuple[frozenset[int], ...]
-"""For each pool of a node, the positions of the cards that a pod must not get; () if there are none."""
+"""The cards of a node that a pod must not get: a set of card indexes for each kind of device on the node.
+
+It is () if the pod may get any card.
+"""
 
 _NONE: frozenset[int] = frozenset()
 
@@ -29,8 +32,8 @@ class Need:
     """What a pod requests of all kinds of shared devices. Equal needs share one instance.
 
     - `problem`: why no node can serve the pod, or "".
-    - `requests`: one request for each kind. It can be set despite a `problem`, so that the pod's cards are counted if
-      the pod is bound anyway.
+    - `requests`: one request for each kind of device that the pod uses. A pod with a `problem` may have requests too.
+      They are needed to count its cards if someone else binds the pod.
     """
 
     __slots__ = ("names_ids", "problem", "requests")
@@ -41,7 +44,9 @@ class Need:
         self.names_ids = any(request.ids or request.not_ids for request in requests)
 
     def barred(self, pools: Sequence[Pool]) -> Barred:
-        """Return the cards of a node that the pod's lists of UUIDs exclude."""
+        """Return the cards of a node that the pod's annotations exclude by UUID. `pools` has the node's cards of each
+        kind.
+        """
         if not self.names_ids:
             return ()
         requests = {request.kind: request for request in self.requests}
@@ -56,9 +61,10 @@ class CardChoice(NamedTuple):
     """The cards that a pod would get on a node, or why it gets none.
 
     - `refusal`: why the pod gets no cards, or None.
-    - `picks`: pairs of a pool's index in the node's state and the cards chosen from that pool.
-    - `cpus`: the CPUs close to these cards. It is set only if the pod's CPUs are pinned and the node reports the NUMA
-      node of each card.
+    - `picks`: a pair for each kind of device: the kind's index in the node's `State`, and the shares of cards that the
+      pod gets.
+    - `cpus`: a bit set of the pinned CPUs that the pod gets close to these cards. It is set only if the pod's CPUs are
+      pinned and the node reports the NUMA node of each card.
     """
 
     refusal: Fit | None
@@ -67,7 +73,7 @@ class CardChoice(NamedTuple):
     cpus: int = 0
 
     def applied_to(self, state: State) -> State:
-        """Return the state of the node with the pod on it."""
+        """Return `state`, the usage of a node's cards, with the shares of this choice added."""
         after = list(state)
         for place, picks in self.picks:
             after[place] = BoardUse(state[place].board, with_picks(state[place].uses, picks))
@@ -77,8 +83,8 @@ class CardChoice(NamedTuple):
 class Chooser:
     """Chooses the shared cards that a pod gets on a node, under one device configuration.
 
-    Results are cached by need, state id and excluded cards. The only other input is the card costs. So entries are
-    dropped only when the costs change, or when the cache is too large.
+    Results are cached by the pod's `Need`, the id of the node's card usage, and the excluded cards. The cache is
+    cleared when `rank_cards` sets another cost function, or when the cache gets too large.
 
     With `ignores_plugins`, a pod gets cards even if the device plugin cannot serve that pod.
     """
@@ -98,13 +104,18 @@ class Chooser:
         self._refusals: dict[Hashable, CardChoice] = {}
 
     def rank_cards(self, kind: str, cost: Cost) -> None:
-        """Choose the cards of a kind by this cost from now on, unless the configuration names a policy."""
+        """From now on, prefer the cards of the device `kind` for which the function `cost` is lowest.
+
+        This has no effect if the configuration names a policy, such as binpack or spread.
+        """
         if not self._policy and self._costs.get(kind) != cost:
             self._costs[kind] = cost
             self._outcomes.clear()
 
     def need(self, limits: Limits | None) -> Need | None:
-        """Return what a pod with these limits requests of the enabled kinds, or None."""
+        """Return what a pod with these `limits` requests of shared devices; None if it requests no enabled kind of
+        device.
+        """
         if limits is None:
             return None
         try:
@@ -159,7 +170,8 @@ class Chooser:
     def _refusal(self, request: Request, board: Board, barred: frozenset[int]) -> CardChoice:
         """Return why a node's cards cannot serve a request.
 
-        The refusal is unresolvable by evictions if even empty cards could not serve the request.
+        If even empty cards could not serve the request, the refusal is UNRESOLVABLE, which means that evictions cannot
+        help.
         """
         key = request, board, barred
         if key not in self._refusals:
@@ -176,8 +188,11 @@ class Chooser:
     def beside_cpus(self, need: Need, number: float, barred: Barred, wanted: Wanted, numa_number: float) -> CardChoice:
         """Choose cards and pinned CPUs for a pod so that they are close to each other.
 
-        Both are taken from one NUMA node if possible, and otherwise from one socket. If neither works, the policy
-        single-numa-node refuses the pod, and the other policies accept any cards.
+        Both are taken from one NUMA node if possible, and otherwise from one socket. If that fails, the pod gets any
+        cards. But a node with the topology policy single-numa-node refuses the pod unless one NUMA node has both.
+
+        `number` is the id of the node's card usage, and `numa_number` the id of its CPU state. `wanted` has the CPUs
+        that the pod needs.
         """
         anywhere, state = self.outcome(need, number, barred), self._states[number]
         cpus = self._numa.known(numa_number)

@@ -18,7 +18,10 @@ if TYPE_CHECKING:
 
 
 class HeldCards(HeldResource):
-    """The vGPUs, vNPUs and other parts of cards that device plugins give out by the scheduler's annotations."""
+    """Shares of cards, such as vGPUs and vNPUs, as a held resource.
+
+    The scheduler chooses a pod's cards and writes them to its annotations, from which the device plugin reads them.
+    """
 
     name = "cards"
 

@@ -1,9 +1,9 @@
 """The ledger of shared devices: the cards of every node, and what each pod holds of them.
 
-The usage of a node's cards is always summed from the pods on the node. So an undone placement or a failed bind leaves
-nothing behind. A pod first holds the cards that a session chose, and later the cards that its annotations name. A
-terminating pod still holds its cards. Only a pod that is hidden from the filters, such as a victim, does not count.
-Spec 07 §6.3, §14.5.
+The usage of a node's cards is always recomputed from the pods on the node. So an undone placement or a failed bind
+leaves no usage behind. A pod first holds the cards that a session chose for it. Once it is bound, it holds the cards
+that its annotations name. A terminating pod still holds its cards. The cards of a pod that is hidden from filters, such
+as a victim, count as free. Spec 07 §6.3, §14.5.
 """
 
 from collections.abc import Callable, Container
@@ -41,11 +41,12 @@ if TYPE_CHECKING:
 class SharedDevices:
     """The ledger of shared GPUs and NPUs: the cards of each node, and what each pod holds of them.
 
-    - `settings`: the plugin's settings. While they are None, the ledger is empty.
+    - `settings`: the settings of the plugin `deviceshare`. While they are None, the ledger is empty.
     - `chooser`: chooses cards. It is replaced whenever the kinds of devices change.
     - `changed`: the names of the nodes whose metrics are out of date.
     - `counts_requests`: if set, pods are charged only for what they request, as in Volcano.
-    - `ignores_plugins`: the switch `ignoresDevicePlugins`.
+    - `ignores_plugins`: the compatibility switch `ignoresDevicePlugins`. If set, pods are bound even if their device
+      plugin cannot serve them.
     - `read_again`: a callback that rereads a node.
     - `record_flaw`: a callback that reports why the device configuration is invalid.
     """
@@ -104,7 +105,7 @@ class SharedDevices:
 
     @property
     def awaits_config(self) -> bool:
-        """Whether the first read of the device configuration is under way."""
+        """Whether the ConfigMap with the device configuration is needed but has not been read yet."""
         return self._config_key is not None and self._config_key not in self._sources.data
 
     def _config_changed(self) -> None:
@@ -169,7 +170,9 @@ class SharedDevices:
     # ------------------------------------------------------------------ nodes
 
     def node_changed(self, node: Node) -> str:
-        """Read the cards of a node. Returns what is wrong with them, or ""."""
+        """Read the cards of a new or changed node. Return a message about any problems with them (see `flaws`), or
+        "".
+        """
         name, before = node.name, self.pools.get(node.name, ())
         pools = tuple([pool for kind in self.chooser.kinds.values() if (pool := self._pool(kind, node)) is not None])
         self._follow_maps(name, [key for pool in pools for key in pool.board.kind.config_maps(node.obj)])
@@ -215,7 +218,10 @@ class SharedDevices:
         self._read_again(self._cluster_state.nodes_by_name[name])
 
     def offered(self, node: Node) -> dict[str, float]:
-        """Return the resources of a node's cards that are not in its allocatable amounts, in thousandths."""
+        """Return a node's total card memory, cores and similar resources, in thousandths, computed from its cards.
+
+        Resources that the node already lists as allocatable are left out.
+        """
         amounts: dict[str, float] = {}
         for pool in self.pools.get(node.name, ()):
             for name, amount in pool.board.kind.offered(pool.board.cards).items():
@@ -283,7 +289,7 @@ class SharedDevices:
             self._cluster_state.held.outdated[task] = None
 
     def follow(self, task: Task) -> None:
-        """Take in the annotations of a pod on a node, which may have changed."""
+        """Reread a pod's cards from its annotations, which may have changed, and update the card usage of its node."""
         before, node = task.cards, task.node
         if node is not None:
             self._read(task)
@@ -325,8 +331,9 @@ class SharedDevices:
     # ------------------------------------------------------------------ charges
 
     def charge(self, task: Task) -> Charge | None:
-        """Return the card memory and cores that a pod is charged. Until the pod has its cards, the result has bounds
-        only.
+        """Return the card memory and cores that a pod is charged, or None if it is charged only what it requests.
+
+        Until the pod has its cards, the charge is a lower and an upper bound.
         """
         need = None if self.counts_requests else self.need(task.form)
         if need is None:
@@ -339,7 +346,11 @@ class SharedDevices:
         return Charge(at_least_asked(task, least), at_least_asked(task, most if task.node is None else least))
 
     def charge_on(self, task: Task, node: Node) -> Amounts | None:
-        """Return what a pending pod would take on a node, or None if it gets no cards there."""
+        """Return the card memory and cores that a pending pod would be charged on a node, or None if it gets no cards
+        there.
+
+        The result is also None if pods are charged only for what they request (`counts_requests`).
+        """
         need, pools = None if self.counts_requests else self.need(task.form), self.pools.get(node.name, ())
         if need is None:
             return None
@@ -351,9 +362,10 @@ class SharedDevices:
         return {} if self.counts_requests else self._sizes.least_memory(asked)
 
     def beyond_requests(self) -> dict[Queue, dict[str, int]]:
-        """Return, by queue and resource, how much card capacity pods were granted beyond what they are charged for.
+        """Return, by queue and resource, how much more card memory and cores pods were granted than they requested.
 
-        The result is empty unless `counts_requests` is set. The sums are cached until the cluster state changes.
+        Queue statuses add these amounts if pods are charged only for their requests (`counts_requests`). Otherwise the
+        result is empty. The sums are cached until the cluster state changes.
         """
         if self._beyond[0] != self._cluster_state.changes:
             self._beyond = self._cluster_state.changes, {}
@@ -397,7 +409,9 @@ class SharedDevices:
         return ""
 
     def _choose(self, task: Task, need: Need, node: Node, number: float) -> CardChoice:
-        """Choose cards on a node whose cards are in the state with this number."""
+        """Choose cards for a pod on a node whose card usage has the id `number`. The pod's pinned CPUs may change
+        too.
+        """
         outcome = self.chooser.outcome(need, number, need.barred(self.pools.get(node.name, ())))
         if task.form.pinned is not None and task.cpus is not None and outcome.refusal is None:
             return self._with_cpus(task, need, node, number)
@@ -433,13 +447,14 @@ class SharedDevices:
         return found
 
     def locks(self, task: Task) -> list[str]:
-        """Return the node annotations that must be taken before a pod is bound."""
+        """Return the keys of the node annotations that must be acquired as locks before a pod is bound."""
         return [key for key in dict.fromkeys(self._lock_of_each_kind(task)) if key] if self._may_lock else []
 
     def awaits_admissions(self, task: Task) -> bool:
         """Return whether a pod's bind must wait until the kubelet has admitted the node's earlier pods with cards.
 
-        The wait is needed if no node lock applies, because the device plugin could then confuse the pods.
+        The kubelet does not tell a device plugin which pod it is asking for. So the wait is needed if no node lock
+        applies. Without it, the plugin could give one pod the cards that were chosen for another.
         """
         if self.ignores_plugins or task.cards is None:
             return False
@@ -460,8 +475,9 @@ class SharedDevices:
 
 
 def _unserved(form: Form, served: Container[str] = ()) -> str:
-    """Return a message if a form requests a card resource that is not in `served`; otherwise "".
+    """Return why pods of this form cannot start, if they request a shared card of a kind that is not enabled; otherwise
+    "".
 
-    The message names the plugin argument that enables the resource.
+    `served` has the resources of the enabled kinds. The message names the `deviceshare` argument to set.
     """
     return not_enabled([name for name, amount in form.request.by_name.items() if amount and name not in served])

@@ -1,4 +1,7 @@
-"""The ConfigMaps that describe shared devices. They are polled, so that the scheduler needs no right to list any."""
+"""Reads the ConfigMaps that describe shared devices.
+
+They are polled by name and not watched, so that the scheduler needs no permission to list ConfigMaps.
+"""
 
 import logging
 import math
@@ -33,7 +36,7 @@ class Sources:
         self._next_at = -math.inf
 
     def follow(self, key: MapKey, changed: Callable[[], None]) -> None:
-        """Read a ConfigMap from now on."""
+        """Start polling a ConfigMap. `changed` is called after the first read, and whenever the content changes."""
         if key not in self._wanted:
             self._new.add(key)
         self._wanted[key] = changed

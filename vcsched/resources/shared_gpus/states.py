@@ -1,6 +1,7 @@
-"""The states of nodes' cards, as numbers for the column `cards` of the node table.
+"""Gives an id to each distinct *card state*, which is the shared cards of a node together with their usage.
 
-Nodes with equal cards in equal use have the same number, so filters and scores are computed once for all of them.
+The column `cards` of the node table has each node's id. Nodes with equal cards and equal usage have the same id, so
+filters and scores are computed once for all of them.
 """
 
 from collections.abc import Iterable
@@ -15,10 +16,10 @@ SPARE = 2_000
 
 
 class Board:
-    """The cards of one kind on a node, without their ids.
+    """The cards of one kind of shared device on a node, without their ids.
 
-    Equal boards share one instance. If `flaw` is set, it says why the node's registration cannot be read, and there are
-    no cards.
+    Nodes with equal cards share one instance. If the node's registration is invalid, `flaw` says why, and there are no
+    cards.
     """
 
     __slots__ = ("__weakref__", "cards", "flaw", "kind")
@@ -49,18 +50,24 @@ class Pool:
 
 
 class BoardUse(NamedTuple):
-    """A board, and the use of each of its cards."""
+    """A node's cards of one kind (`board`), with the usage of each card (`uses`)."""
 
     board: Board
     uses: Uses
 
 
 State = tuple[BoardUse, ...]
-"""The usage of all cards of a node, with one entry for each of its pools, in the order of the pools."""
+"""A node's card state: its cards and their usage, with one entry for each kind of shared device on the node.
+
+The entries have the same order as the node's `Pool` objects.
+"""
 
 
 class States:
-    """Gives each distinct card state an id; 0 means no cards. Ids are never reused, since caches are keyed by them."""
+    """Gives an id to each distinct card state, which is a node's shared cards with their usage.
+
+    The id 0 means no cards. Ids are never reused, because cached results are keyed by them.
+    """
 
     def __init__(self) -> None:
         self._numbers: dict[State, int] = {}
@@ -71,7 +78,7 @@ class States:
         return self._states.get(number, ())
 
     def number(self, state: State) -> int:
-        """Return the number of a state."""
+        """Return the id of a card state. A state that is not known yet gets a new id."""
         number = self._numbers.get(state) if state else 0
         if number is None:
             self._last = number = self._last + 1
@@ -86,6 +93,6 @@ class States:
         return len(self._states) > SPARE + 4 * nodes
 
     def keep(self, numbers: Iterable[float]) -> None:
-        """Forget all states but those with these numbers."""
+        """Forget all card states except those whose ids are in `numbers`."""
         self._states = {number: self._states[number] for number in numbers if number in self._states}
         self._numbers = {state: int(number) for number, state in self._states.items()}

@@ -3,8 +3,8 @@
 Each distinct volume counts once. A volume counts if a pod on the node uses it, or if it is still attached there. An
 unbound claim counts as one volume. The counts are updated with every placement.
 
-Each driver that has a limit on some node gets a resource column in the Kubernetes view of the node table. That column
-holds the limit and the count, so a filter reads just two cells.
+Each driver that has a limit on some node gets a resource column in the node table's `view_alloc` and `view_used`. These
+hold a node's limit and its count, so the filter reads just two cells.
 """
 
 from collections import Counter
@@ -23,7 +23,10 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 Handle = tuple[str, str]
-"""Identifies a volume on a node: the resource that counts its driver's volumes, and its name (or its claim's)."""
+"""Identifies a volume for counting attachments, as (the resource that counts its driver's volumes, the volume's name).
+
+For a claim that has no volume yet, the claim's key takes the place of the name.
+"""
 
 
 Volumes = dict[str, dict[Handle, int]]
@@ -31,7 +34,10 @@ Volumes = dict[str, dict[Handle, int]]
 _PREFIX = "volumes of "
 
 DETACH_S = 420.0
-"""How long to expect that a volume without a pod will be detached. Kubernetes forces a detach after six minutes."""
+"""For how many seconds a volume that no pod uses is still expected to be detached.
+
+Kubernetes forces a detach after six minutes.
+"""
 
 
 @lru_cache(maxsize=1_000)
@@ -60,7 +66,9 @@ class Attachments:
     # ------------------------------------------------------------------ volumes on nodes
 
     def placed(self, task: Task, node: Node) -> None:
-        """Count the volumes of a pod that has become visible to filters on a node."""
+        """Count a pod's volumes on a node, after the pod was placed there or is no longer hidden from filters as a
+        victim.
+        """
         for claim in task.volume_claims:
             claim.placed += 1
             if claim.handle is not None:
@@ -69,7 +77,7 @@ class Attachments:
             self._add(self._used, self._attached, node.name, disk)
 
     def removed(self, task: Task, node: Node) -> None:
-        """Stop counting the volumes of a pod that is no longer visible to filters on a node."""
+        """Stop counting a pod's volumes on a node, after the pod has left it or was hidden from filters as a victim."""
         for claim in task.volume_claims:
             claim.placed -= 1
             if claim.handle is not None:
@@ -84,8 +92,8 @@ class Attachments:
     def _add(self, here: Volumes, there: Volumes, name: str, handle: Handle) -> None:
         """Count one more use of the volume `handle` on the node `name`, in the table `here`.
 
-        A node uses volumes through pods and through VolumeAttachments, with one table for each. `there` is the other
-        table. The node's volume count grows only if neither table had the volume.
+        There are two tables of uses: one for pods and one for VolumeAttachments. `here` is one of them, and `there` is
+        the other. The node's volume count grows only if neither table had the volume.
         """
         counts = here.get(name)
         if counts is None:
@@ -133,7 +141,7 @@ class Attachments:
     def limits_came(self, obj: CSINode) -> bool:
         """Store the attachment limits of a CSINode.
 
-        Return whether it is the first node with a limit for some driver.
+        Return True if this is the first node with a limit for one of its drivers.
         """
         limits = {
             resource_of(driver.name): driver.allocatable.count
@@ -163,7 +171,7 @@ class Attachments:
         return bool(new)
 
     def has_attachments(self, node: Node) -> bool:
-        """Return whether VolumeAttachments count against a limit of this node."""
+        """Return whether a node has both VolumeAttachments and an attachment limit."""
         return node.name in self._attached and node.name in self._limits
 
     def hide(self, node: Node) -> None:
@@ -178,13 +186,15 @@ class Attachments:
         self._cluster_state.room_log.rows.append(node.row)
 
     def unhide(self, node: Node) -> None:
-        """Count the node's VolumeAttachments again."""
+        """Undo `hide`: count all volumes that are attached to the node again, even if no pod uses them."""
         self._attached[node.name] = self._hidden.pop(node.name)
         self.show(node)
         self._cluster_state.room_log.rows.append(node.row)
 
     def detach_unused(self, node: Node) -> None:
-        """Assume that the volumes of a node which no pod uses are detached, as a simulation does."""
+        """Drop the VolumeAttachments of a node whose volumes no pod uses. For simulations, in which no controller does
+        so.
+        """
         if unused := self._unused(node.name):
             places = {(node.name, handle) for handle in unused}
             for name in [name for name, place in self._by_name.items() if place in places]:
@@ -196,13 +206,14 @@ class Attachments:
         return [handle for handle in self._attached.get(name, ()) if handle not in used]
 
     def has_limit(self, resource: str) -> bool:
-        """Return whether any node has had an attachment limit for this driver resource."""
+        """Return whether any node has ever had an attachment limit for the driver whose volumes `resource` counts."""
         return resource in self._cluster_state.space.index
 
     def attachment_came(self, obj: VolumeAttachment, volume: Volume | None) -> None:
         """Count a VolumeAttachment on its node, under the volume's handle.
 
-        If `volume` is None, wait for it to arrive.
+        `volume` is the attached PersistentVolume, or None if that has not been seen yet. The attachment is then counted
+        later, by `volume_came`.
         """
         name, attached = obj.metadata.name, obj.spec.source.persistent_volume_name
         self.attachment_gone(name)

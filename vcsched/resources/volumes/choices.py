@@ -1,7 +1,8 @@
-"""The volumes chosen for unbound claims, from the placement of a pod until its claims are bound.
+"""Chooses volumes for a pod's unbound claims, and keeps the choices from the pod's placement until the claims are
+bound.
 
-A chosen volume is not available to other claims. For a claim that several pods share, one choice is made for all of
-them. Undoing a choice is its exact inverse, in any order (docs/design.md#undo-journal).
+A chosen volume is not available to other claims. A claim that several pods share has one choice for all of them.
+Choices can be undone in any order, and that restores the earlier state exactly (docs/design.md#undo-journal).
 """
 
 from collections import Counter

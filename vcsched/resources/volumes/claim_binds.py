@@ -1,6 +1,7 @@
 """Writes the volumes that were chosen for a pod's claims, and waits until the claims are bound.
 
-A volume that was created or reserved stays with its claim, so the next attempt starts from there, also after a restart.
+If the pod's bind then fails, a volume that was created or reserved stays with its claim. The next attempt to place the
+pod uses that volume, even after a scheduler restart.
 """
 
 from typing import TYPE_CHECKING, Final, override
@@ -22,7 +23,9 @@ _PROVISIONING: Final = "provisioning failed for"
 
 
 class ClaimBinds(PreBindStep):
-    """The step that a bind waits for while its gang has unbound PersistentVolumeClaims."""
+    """The step that binds a gang's PersistentVolumeClaims to volumes, before the gang's pods are bound to their
+    nodes.
+    """
 
     subject = "volumes"
 
@@ -49,7 +52,9 @@ class ClaimBinds(PreBindStep):
 
     @override
     def state(self, task: Task, node: Node) -> str:
-        """Return DONE, NOT_YET, or why the volumes of a pod will not come."""
+        """Return DONE if all claims of a pod are bound, NOT_YET if they may still be bound, and otherwise an error
+        message.
+        """
         state = DONE
         for claim in task.volume_claims:
             if not claim.exists or claim.is_leaving:

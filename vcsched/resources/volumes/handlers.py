@@ -112,7 +112,7 @@ def delete_attachment(cache: SchedulerCache, key: str, uid: str) -> None:
 def _retry(cache: SchedulerCache, users: Iterable[Task]) -> None:
     """Invalidate the shapes of `users`, because their volume needs may have changed.
 
-    Pending pods are tried again, and held binds are checked again.
+    Pending pods are tried again. Pods whose binds are waiting for their volumes are checked again.
     """
     for task in users:
         with cache.cluster_state.object_faults.isolate_pod(task):

@@ -72,10 +72,13 @@ class HeldVolumes(HeldResource):
 
     @override
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
-        """Return the placeholder `pods`, with each claim of the surviving pod `like` replaced by an unused claim.
+        """Return the placeholder `pods` for a gang's lost pods, changed to name the claims that the lost pods probably
+        had.
 
-        The unused claim must have a similar name. If there is no such claim, and only `like` uses the original claim,
-        the placeholder goes without that volume.
+        The placeholders are copies of the surviving pod `like`, so they name its claims. Each such claim is replaced by
+        an unused claim whose name differs only in its last number. A placeholder for which no such claim is left goes
+        without that volume. But a claim that several pods share stays as it is if there is no unused claim with a
+        similar name.
         """
         prefix, claims = f"{like.namespace}/", self._storage.claims
         for claim in like.volume_claims:

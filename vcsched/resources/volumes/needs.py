@@ -1,5 +1,6 @@
-"""Computes what a pod's PersistentVolumeClaims require of a node, or why they rule out all (spec 06 §2.15, first
-table).
+"""Computes what a pod's PersistentVolumeClaims require of a node, or why they rule out all nodes.
+
+Spec 06 §2.15, first table.
 """
 
 from collections.abc import Hashable
@@ -104,7 +105,7 @@ class Needs:
         return need
 
     def _problem(self, task: Task, claim: Claim) -> str:
-        """Return why a claim keeps its pod from every node, or ""."""
+        """Return why a pod cannot be placed on any node because of the state of `claim`, or ""."""
         is_own = claim.made_for == task.uid
         if claim.exists and not claim.is_lost and not claim.is_leaving and (not is_own or claim.owner == task.uid):
             return self._of_volume(claim) if claim.is_bound else self._without_volume(claim)

@@ -1,8 +1,8 @@
 """Finds the nodes for which a new volume of a StorageClass can be provisioned (spec 06 §2.15, "Provisioning").
 
-That depends on the class's allowed topologies, and on the capacity that its driver reports. A driver reports the
-remaining capacity in each part of the cluster, and does so again after every new volume. A `VolumeRequirement` is
-updated only if its set of possible nodes changes, so most reports cause no pod to be retried.
+That depends on the class's allowed topologies, and on the storage capacity that its driver reports for each part of the
+cluster. A driver sends a new report after every new volume. To keep these reports from retrying pods all the time, a
+`VolumeRequirement` is updated only if its set of possible nodes changes.
 """
 
 from typing import TYPE_CHECKING, NamedTuple
@@ -103,7 +103,10 @@ class Offers:
     # ------------------------------------------------------------------ for requirements
 
     def settle(self, requirements: Iterable[VolumeRequirement]) -> None:
-        """Update the `offer` of each requirement whose StorageClass, driver or reported capacity has changed."""
+        """Recompute where a volume can be provisioned for each of the `requirements`, and store that in its `offer`.
+
+        Only requirements whose StorageClass, driver or reported capacity has changed are recomputed.
+        """
         if self._stale:
             for wanted in requirements:
                 if wanted.class_name in self._stale and (offer := self.offer(wanted)) != wanted.offer:
@@ -132,7 +135,9 @@ class Offers:
         return None
 
     def counts(self, class_name: str) -> bool:
-        """Return whether the driver of a class reports its storage."""
+        """Return whether the CSI driver of a StorageClass reports its capacity (`spec.storageCapacity` of the
+        CSIDriver).
+        """
         made_by = self.classes.get(class_name)
         return made_by is not None and made_by.provisioner in self._counting
 

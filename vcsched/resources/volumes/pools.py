@@ -1,7 +1,7 @@
 """The free PersistentVolumes of each StorageClass, and how many of them suit a `VolumeRequirement` on each node.
 
-Volumes with the same node affinity and the same traits are interchangeable, and form one `Shelf`. Taking a volume and
-putting it back are exact inverses (spec 06 §2.15, "Static match").
+Volumes with the same node affinity, size, modes and labels are interchangeable, and form one `Shelf`. Taking a volume
+and putting it back restores the earlier state exactly (spec 06 §2.15, "Static match").
 """
 
 from bisect import insort
@@ -36,7 +36,7 @@ class Shelf:
 
 
 class Pool:
-    """The free volumes of one class."""
+    """The free PersistentVolumes of one StorageClass, except those that are pre-bound to a claim."""
 
     def __init__(self, reaching: Reaching, clock: Clock) -> None:
         self._reaching = reaching
@@ -89,7 +89,7 @@ class Pool:
     def counts(self, requirement: VolumeRequirement) -> Numbers:
         """Return how many free volumes suit a requirement, by node row.
 
-        The array is updated in place, so read it at once.
+        The result is a cached array that changes when volumes are taken or freed, so do not keep it.
         """
         self._refresh()
         counts = self._counts.get(requirement)

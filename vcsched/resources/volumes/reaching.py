@@ -37,7 +37,7 @@ class Reaching:
 
     @property
     def size(self) -> int:
-        """The number of rows."""
+        """The number of rows in the node table."""
         return self._cluster.nodes.n
 
     def rows(self, reach: Reach) -> Numbers:

@@ -21,7 +21,10 @@ EPSILON = 0.1
 
 
 def about_claims(cluster_state: ClusterState, task: Task) -> str:
-    """Return a text about a pod's claims, such as `claim data-0 is bound in zone a`; "" if they do not restrict it."""
+    """Return a text that says how a pod's claims restrict its nodes, such as `claim data-0 is bound in zone a`.
+
+    Return "" if they do not restrict the nodes.
+    """
     return "; ".join([text for claim in task.volume_claims if (text := _about(cluster_state, claim))][:SHOWN])
 
 
@@ -76,8 +79,8 @@ def _place(reach: Reach) -> str:
 def about_their_nodes(cluster_state: ClusterState, task: Task) -> str:
     """Return a clause to append to the text of `about_claims`, or "".
 
-    The clause says that no node can reach all of the pod's bound volumes, or which resource the nodes that can are
-    short of.
+    The clause is about the nodes that can reach all of the pod's bound volumes. It says either that there is no such
+    node, or which resource these nodes lack.
     """
     storage, nodes = cluster_state.part(Storage), cluster_state.nodes
     reached = nodes.alive[: nodes.n].copy()

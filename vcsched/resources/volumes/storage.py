@@ -1,7 +1,7 @@
 """All PersistentVolumeClaims and PersistentVolumes, as a part of the cluster state.
 
-`resources.volumes.handlers` passes in every object, and gets back the pods that the change affects. In a cluster
-without claims it is empty, and is never consulted (spec 06 §2.14-2.15).
+`resources.volumes.handlers` passes every object to `Storage`, and gets back the pods that the change affects. In a
+cluster without claims, `Storage` is empty and is never consulted (spec 06 §2.14-2.15).
 """
 
 from collections.abc import Iterable, Sequence
@@ -94,7 +94,11 @@ class Storage:
 
     @property
     def limited(self) -> int:
-        """A counter that grows when a driver gets its first attachment limit, or is first missing on a node."""
+        """A counter for invalidating the cached volume needs of pods.
+
+        It grows when a CSI driver gets its first attachment limit on any node, or is first found to be missing on some
+        node.
+        """
         return self.attachments.limited + len(self.topologies.partial)
 
     def need(self, task: Task) -> Need:
@@ -169,8 +173,8 @@ class Storage:
     def _offer(self, volume: Volume) -> Users:
         """Make a free volume available: add it to its pool or, if it is pre-bound, reserve it for its claim.
 
-        Return the affected pods. If the volume is the first of its StorageClass, these are the pods with unbound claims
-        of that class. Otherwise there are none.
+        Return the pods whose shapes must be recomputed. If the volume is the first free volume of its StorageClass,
+        these are the pods with unbound claims of that class. Otherwise there are none.
         """
         if not volume.is_free:
             return ()
@@ -187,7 +191,7 @@ class Storage:
         return self.users_of_class(name) if is_first else ()
 
     def _put_away(self, volume: Volume) -> None:
-        """Undo `_offer` for a volume that has changed or was deleted."""
+        """Make a volume unavailable to claims, because it has changed or was deleted. This undoes `_offer`."""
         if volume.is_free and not volume.claim and not volume.is_chosen:
             self.pools[volume.traits.class_name].take(volume)
         elif volume.claim and self._kept.get(volume.claim) is volume:
@@ -208,7 +212,9 @@ class Storage:
         return tuple(users)
 
     def reach_to_be(self, claim: Claim, node: str) -> Reach | None:
-        """Return which nodes will reach the volume that is provisioned for a claim on `node`; None if unknown."""
+        """Predict which nodes will be able to use a claim's volume if it is provisioned for `node`. Return None if
+        unknown.
+        """
         made_by = self.offers.classes.get(claim.requirement.class_name) if claim.requirement is not None else None
         return self.topologies.around(node, driver_of(made_by.provisioner)) if made_by is not None else None
 

@@ -1,8 +1,9 @@
 """Predicts which nodes will reach a volume that has yet to be provisioned.
 
-A driver lists its topology keys in each CSINode. A volume is provisioned for one node, and all nodes with the same
-values of these labels will reach it. So the pods of a gang that share an unbound claim need not fit on one node. If a
-driver behaves otherwise, that is detected before the bind.
+A CSI driver lists its topology keys, such as the zone label, in each CSINode. A volume is provisioned for one node, and
+is expected to be usable on all nodes that have the same values for these keys. So the pods of a gang that share an
+unbound claim need not fit on one node. The volume's real node affinity is checked before the bind, in case the
+prediction was wrong.
 """
 
 from collections import Counter
@@ -26,8 +27,8 @@ class Topologies:
     - `required`: the drivers whose CSIDriver sets `preventPodSchedulingIfMissing`.
     - `partial`: the drivers that may be missing on some node.
 
-    A driver joins `partial` when it becomes `required`. It also joins when some CSINode lacks it, provided that the
-    driver has a CSIDriver or is listed in another CSINode.
+    A driver is added to `partial` when it becomes `required`, or when some CSINode lacks it. The second rule applies
+    only to known CSI drivers: those that have a CSIDriver object or are listed in another CSINode.
     """
 
     def __init__(self, nodes: Mapping[str, Node], reading: Reading) -> None:
@@ -76,7 +77,9 @@ class Topologies:
         return driver in self.required and not self.is_simulated
 
     def around(self, name: str, driver: str) -> Reach | None:
-        """Return which nodes will reach a volume that a driver provisions for the node `name`; None if unknown."""
+        """Predict which nodes will be able to use a volume that `driver` provisions for the node `name`; None if
+        unknown.
+        """
         node, keys = self._nodes.get(name), self._keys.get(name, {}).get(driver)
         if node is None or keys is None or any(key not in node.labels for key in keys):
             return None

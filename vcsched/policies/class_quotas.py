@@ -1,8 +1,8 @@
-"""Applies the ResourceQuotas of a priority class to jobs that have the class although their pods do not.
+"""Applies ResourceQuotas with a PriorityClass scope to jobs that have the priority class although their pods do not.
 
-The API server checks only the classes of pods. But a job is ordered by the class of its vcjob, PodGroup or other owner.
-So this module charges such a job as if its pods had the job's class. If that exceeds a quota, the job gets the priority
-of its pods.
+The API server checks only the priority classes of pods. But the scheduler orders a job by the class of its vcjob,
+PodGroup or other owner, so users could get a high priority without using any quota. This module therefore charges such
+a job as if its pods had the job's class. A job that then exceeds a quota falls back to the priority of its pods.
 """
 
 from collections import Counter
@@ -37,7 +37,8 @@ class _Charge(NamedTuple):
 class ClassQuotas(Policy):
     """Lowers the priority of jobs that exceed a ResourceQuota of their priority class.
 
-    A job's charge is cached until the job changes, or until the spec of a quota with a class scope does.
+    A job's charge is cached until the job changes, or until a quota with a PriorityClass scope changes its spec or its
+    limits.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -125,9 +126,9 @@ class ClassQuotas(Policy):
         return _Charge(usage, min([spec.priority or 0 for spec in specs.values()], default=stated))
 
     def _judge(self, charges: dict[Job, _Charge], quotas: dict[str, ResourceQuota]) -> None:
-        """Charge jobs against `quotas`, and lower the priority of each job that exceeds one.
+        """Check the jobs of one namespace against its `quotas`. Lower the priority of each job that exceeds a quota.
 
-        Running jobs are charged first, and older jobs before newer ones.
+        The other jobs get their own priority back. Running jobs use the quotas first, and older jobs before newer ones.
         """
         left = {
             (name, entry, rules.charged_as(entry)): hard - rules.read(quota.status.used).get(entry, NONE)

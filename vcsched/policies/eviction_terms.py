@@ -1,4 +1,7 @@
-"""Finds invalid eviction annotations, so that an object's owner is warned before an eviction depends on them."""
+"""Warns users about invalid annotations that concern eviction, such as a minimum run time that cannot be parsed.
+
+The warning comes when the object is seen, so that it can be corrected before any eviction.
+"""
 
 from typing import TYPE_CHECKING, Any, override
 
@@ -11,7 +14,9 @@ if TYPE_CHECKING:
 
 
 class EvictionTerms(Policy):
-    """Sends one event for each new flaw in an object's eviction annotations."""
+    """Sends a warning event when an object has an invalid annotation about eviction. The same warning is not
+    repeated.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)

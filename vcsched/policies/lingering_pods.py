@@ -38,7 +38,11 @@ class LingeringPods(Policy):
 
     @override
     def begin_session(self) -> None:
-        """Stop counting on overdue terminating pods, and on overdue stale allocations such as attached volumes."""
+        """Stop waiting for resources whose release is overdue, so that they count as occupied again.
+
+        These are the resources of pods that have been terminating for too long, and what pods that are gone have left
+        behind, such as attached volumes.
+        """
         state, steady = self._state, self._cache.steady()
         if not self._waits_for_ever:
             for name in [name for kind in state.held.in_use for name in kind.expire(steady)]:

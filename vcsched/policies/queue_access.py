@@ -1,17 +1,17 @@
 """Enforces `spec.allowedNamespaces` of Queues for jobs. Volcano reads that field only for NamespaceQueues (spec 12).
 
-Users can edit everything that names a queue, so `Job.named_queue` is only a request. This module either grants the
-request or sets `Job.denial`. `Session.valid` starts no pod of a denied job.
+Users can edit every field that names a queue, so `Job.named_queue` is only a request. This module either grants the
+request, or sets `Job.denial` to the reason for denying it. Sessions start no pod of a denied job.
 
 - A denied job that has not started is taken out of its queue, so no action or plugin sees it.
 - A denied job that has started stays in the queue in which its pods started. It is charged there, and can be reclaimed.
 
 The queue in which a pod started is recorded in a pod condition, which users can neither create nor change. After a
-restart, the record shows whether a job was moved to a forbidden queue or its queue's list was narrowed. The history
-also attributes usage by this record.
+scheduler restart, this record tells two cases apart: a running job was edited to name a forbidden queue, or the queue
+in which it started no longer allows its namespace. The history also attributes usage by this record.
 
-Jobs are checked when a session begins, so the order of events does not matter. While no Queue has a list, nothing is
-checked or written.
+Jobs are checked when a session begins, so the order of events does not matter. While no Queue restricts its namespaces,
+nothing is checked or written.
 """
 
 from collections.abc import Mapping
@@ -35,13 +35,17 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 Restrictions = dict[str, dict[str, frozenset[str]]]
-"""For each restricted queue, the `allowedNamespaces` lists that apply to it, by the name of the queue with the list."""
+"""The `allowedNamespaces` lists that apply to each restricted queue, as {queue: {queue with the list: namespaces}}.
+
+The inner key is the queue itself, or an ancestor from which it inherits the list.
+"""
 
 
 class QueueAccess(Policy):
-    """Enforces the `allowedNamespaces` of Queues: it sets `Job.denial`, and the queue that a denied job counts against.
+    """Enforces the `allowedNamespaces` of Queues.
 
-    Restrictions and obstacles are cached by queue until `ClusterState.global_version` changes.
+    It sets `Job.denial` on a job that may not use its queue, and chooses the queue that the job's started pods count
+    against. What it reads from the Queues is cached until `ClusterState.global_version` changes.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -56,8 +60,8 @@ class QueueAccess(Policy):
     def configure(self, configuration: Configuration) -> None:
         """Turn the enforcement of `allowedNamespaces` on or off.
 
-        Jobs that were taken out of their queue are marked as changed. So the newly loaded plugins see each job that
-        returns to its queue.
+        Jobs that were taken out of their queue are marked as changed. If the new configuration lets such a job return
+        to its queue, the newly loaded plugins then see it.
         """
         self._is_enforced, self._version = not configuration.compatibility.ignores_allowed_namespaces, -1
         state = self._cache.cluster_state
@@ -150,7 +154,8 @@ class QueueAccess(Policy):
     def _can_be_charged(self, name: str) -> bool:
         """Return whether pods can be charged to the queue with this name.
 
-        The queue must exist. A NamespaceQueue must also be subject to the limits of some cluster Queue.
+        The queue must exist. A NamespaceQueue that is not ready qualifies only if it has a parent, whose limits then
+        apply to the pods.
         """
         queue = self._cache.cluster_state.queues.get(name)
         return queue is not None and (not queue.fault or bool(queue.obj.spec.parent))
@@ -159,8 +164,9 @@ class QueueAccess(Policy):
         """Return the queue that the started pods of a denied job count against, or "" if there is none.
 
         `recorded` has the queue names that are recorded on these pods. If all pods name the same queue, they stay
-        there, even if that queue now excludes their namespace. Otherwise only a queue that allows the namespace is
-        chosen. So a pod cannot get into a forbidden queue by joining the job.
+        there, even if that queue now excludes their namespace. Otherwise the result is the first of the recorded queues
+        and the default queues that allows the namespace. So a new pod cannot get into a forbidden queue by joining a
+        job that runs there.
         """
         if not recorded:
             return ""
@@ -176,9 +182,9 @@ class QueueAccess(Policy):
     def _record(self, started: list[Task], queue: str, *, is_excluded: bool) -> None:
         """Record on a job's `started` pods that they count against `queue`.
 
-        The pod condition is written once a pod's bind is confirmed. A pod that has ended keeps its old condition. If
-        such a pod has none, it gets one only with `is_excluded`. The history would otherwise attribute the pod to a
-        forbidden queue.
+        The record is a pod condition, which is written once the pod's bind is confirmed. Pods that have ended are
+        normally left alone. But if the job's queue excludes its namespace (`is_excluded`), an ended pod without the
+        condition gets one. The history would otherwise attribute that pod to the forbidden queue.
         """
         options = self._cache.options
         for task in started:
@@ -208,8 +214,8 @@ def _restrictions(queues: Mapping[str, Queue]) -> Restrictions:
     """Return the `allowedNamespaces` lists that apply to each queue: the queue's own list and the lists of its
     ancestors.
 
-    A list that is empty or has `*` restricts nothing. The root queue's list is not inherited. That list may have been
-    written for NamespaceQueues, and inheriting it would close the whole cluster.
+    A list that is empty or has `*` restricts nothing. The root queue's list is not inherited. An administrator may have
+    written that list only for NamespaceQueues, and inheriting it would shut other namespaces out of every queue.
     """
     lists: dict[str, frozenset[str]] = {}
     for name, queue in queues.items():

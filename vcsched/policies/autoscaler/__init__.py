@@ -1,1 +1,1 @@
-"""What is known of a node autoscaler, and the pods that ask it for nodes."""
+"""Tracks the cluster's node autoscaler, and creates the dummy pods that ask it for nodes."""

@@ -51,13 +51,13 @@ _SKEW_S: Final = 60.0  # users can write events too, and one that is dated ahead
 
 
 def is_leaving(node: Node) -> bool:
-    """Return whether a node is marked for removal, or is a spot node that has got its notice."""
+    """Return whether a node is being deleted, is marked for removal, or is a spot node with a termination notice."""
     obj = node.obj
     return obj.metadata.deletion_timestamp is not None or any(each.key in REMOVAL_TAINTS for each in obj.spec.taints)
 
 
 def removal_warning(name: str) -> str:
-    """Return what the owner of a job on a leaving node is told."""
+    """Return the warning for the users whose pods run on the node `name`, which is marked for removal."""
     return f"node {name} is marked for removal; delete the job's pods there to move them"
 
 
@@ -80,14 +80,16 @@ def _awaits_gpus(node: Node) -> bool:
 def _stem(group: str) -> str:
     """Return the part of a node group's name that also appears in the names of the group's nodes.
 
-    On EKS, that part appears in a node label instead.
+    On EKS, the part is found in a node's label `eks.amazonaws.com/nodegroup`, and not in the node's name.
     """
     found = _STEM.fullmatch(group)
     return group if found is None else found[1] or found[2]
 
 
 class Autoscaler(Policy):
-    """Tracks whether the cluster has a node autoscaler, which nodes the autoscaler manages, and its answers to pods.
+    """Tracks whether the cluster has a node autoscaler, and which nodes the autoscaler manages.
+
+    The class also keeps the autoscaler's *answers*: the events in which it says whether it adds nodes for a pod.
 
     - `scaling`: the columns of the resources that the autoscaler can add. These are the resources that autoscaled nodes
       offer, and the ones that no node offers.
@@ -164,7 +166,9 @@ class Autoscaler(Policy):
         self.answers = {pod: answer for pod, answer in self.answers.items() if answer.at >= oldest}
 
     def detect(self) -> bool:
-        """Bring `is_on` up to date before a session, and return it."""
+        """Decide before a session whether the cluster counts as having an autoscaler. Store that in `is_on`, and return
+        it.
+        """
         mode = self._cache.options.node_autoscaling
         is_on = mode == "true" or (mode == "auto" and self.is_allowed and self._cache.steady() < self._gone_at)
         if is_on != self.is_on:
@@ -175,7 +179,9 @@ class Autoscaler(Policy):
 
     @override
     def nodes_settled(self) -> None:
-        """Bring `scaling` and `removable_rows` up to date."""
+        """Recompute which resources the autoscaler can add (`scaling`), and which nodes it may remove
+        (`removable_rows`).
+        """
         if not self.is_on:
             return
         state = self._cache.cluster_state
@@ -242,7 +248,9 @@ class Autoscaler(Policy):
         return [node for name, node in self._unfinished.items() if name not in self.leaving]
 
     def growing_pools(self) -> set[str]:
-        """Return the names of the node groups and NodePools whose ordered nodes are not all usable yet."""
+        """Return the names of the node groups and NodePools in which the autoscaler is adding nodes that are not usable
+        yet.
+        """
         coming, state = Counter(self.found.claims), self._cache.cluster_state
         if coming:
             column = state.label(keys.KARPENTER_POOL)
@@ -274,13 +282,17 @@ class Autoscaler(Policy):
         return self._ignored[1]
 
     def may_remove(self, node: Node) -> bool:
-        """Return whether the autoscaler may remove a node. The answer is True unless the node is known to be in a fixed
-        pool.
+        """Return whether the autoscaler may remove a node.
+
+        If it is unknown which nodes the autoscaler manages, the answer is True for every node.
         """
         return node.name in self._bought or self._is_blind
 
     def adds_nodes_for(self, task: Task) -> bool:
-        """Return whether the autoscaler can add nodes with a pod's main resource and a GPU type that it accepts."""
+        """Return whether the autoscaler can add nodes that have a pod's most valuable resource, such as GPUs.
+
+        If the pod can use only some GPU types, the autoscaler must be able to add one of these types.
+        """
         if not self.scaling or self._cache.cluster_state.space.index[costliest_resource(task)] not in self.scaling:
             return False
         types = task.request.types
@@ -303,8 +315,9 @@ class Autoscaler(Policy):
         return self.is_on and not (job.scale_up is not None and job.scale_up.cause) and self.adds_nodes_for_job(job)
 
     def unbounded(self, total: FloatArray, but: Collection[int] = ()) -> FloatArray:
-        """Return `total` with infinity for each resource that the autoscaler can add. The columns in `but` stay
-        unchanged.
+        """Return the cluster's `total` by resource column, with infinity for each resource that the autoscaler can add.
+
+        The columns in `but` stay unchanged.
         """
         if self.scaling:
             total = total.copy()

@@ -1,8 +1,8 @@
 """Request pods: dummy pods that ask an autoscaler for nodes when a job's own pods cannot.
 
-No scheduler serves request pods, so they never run. Their names are computed from the job and the spec. After a
-scheduler restart, the request pods that are still wanted stay, and the others are deleted. The scheduler's pod owns all
-request pods, so uninstalling the scheduler removes them.
+A request pod names a scheduler that does not exist, so it stays pending and never runs. Its name is computed from its
+job and its spec. So a restarted scheduler recognises the request pods that are still wanted, and deletes the others.
+The scheduler's pod owns all request pods, so uninstalling the scheduler removes them.
 """
 
 import hashlib
@@ -62,8 +62,11 @@ class RequestPods:
         self.failures: dict[Job, str] = {}
 
     def want(self, job: Job, requests: list[NodeRequest], purpose: str = "") -> None:
-        """Set the request pods that a job wants for one `purpose`. They replace the job's earlier ones for that
+        """Set which request pods a job should have for one `purpose`, replacing those of earlier calls with that
         purpose.
+
+        `purpose` is any text that lets a job have several independent sets of request pods. `advance` makes the
+        changes.
         """
         named: dict[str, NodeRequest] = {}
         counts: Counter[str] = Counter()
@@ -91,7 +94,7 @@ class RequestPods:
         return self._written.get(self._names.get(uid, ""))
 
     def seen(self, pod: Pod) -> None:
-        """Take in a pod that has the scheduler name of request pods."""
+        """Record that the watch has shown a request pod. If no job wants that pod, the next `advance` deletes it."""
         meta = pod.metadata
         if meta.namespace == self._cache.options.own_pod.namespace and NODE_REQUEST in meta.labels:
             self._uids[meta.name], self._names[meta.uid] = meta.uid, meta.name
@@ -123,9 +126,10 @@ class RequestPods:
                 self._send(name, self._manifest(name, job, request))
 
     def _granted(self) -> dict[str, tuple[Job, NodeRequest]]:
-        """Return the request pods to create, by name: as many of the wanted ones as the limit `MOST` allows.
+        """Return the request pods that should exist, by name: as many of the wanted ones as the limit `MOST` allows.
 
-        A job gets all of its request pods or none. The queue with the fewest request pods so far is served first.
+        A job gets all request pods that it wants for one purpose, or none. Queues take turns, so that one queue cannot
+        use up the limit.
         """
         asked: Counter[str] = Counter()
         turns: dict[tuple[Job, str], int] = {}

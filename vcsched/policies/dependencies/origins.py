@@ -1,4 +1,4 @@
-"""Reads from the objects of a job what it waits for, and by which names others can wait for it."""
+"""Reads from a job's API objects which jobs it waits for, and by which names other jobs can wait for it."""
 
 from typing import TYPE_CHECKING
 
@@ -13,13 +13,13 @@ if TYPE_CHECKING:
 
 
 class Origin:
-    """The objects from which a job originates, as far as dependencies need them.
+    """What dependencies need to know about a job, read from its workloads, its PodGroup and its pods.
 
     - `owners`: the job's known workloads, nearest first.
     - `uid`: the uid of the object that the user submitted. It stays the same when pods are replaced.
     - `names`: the (lower-case kind, name) pairs by which other jobs can refer to this job.
-    - `after`: the annotation `vcsched.io/after`, from the outermost object that has it. So a workload's annotation
-      overrides the one in its immutable template.
+    - `after`: the annotation `vcsched.io/after`, from the outermost object that has it. So users can change it on the
+      workload, even if the pod template is immutable.
     """
 
     def __init__(self, cache: SchedulerCache, job: Job) -> None:

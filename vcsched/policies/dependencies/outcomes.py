@@ -1,7 +1,7 @@
 """Finds the jobs with a given name, and whether they have ended.
 
-A workload's own status decides, because its pods may fail or be evicted and then be replaced. Only for PodGroups and
-plain pods do the pods decide.
+The outcome of a workload, such as a Job, is read from its status. Its pods would mislead, because they may fail or be
+evicted and then be replaced. Only for PodGroups and plain pods is the outcome read from the pods.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -42,8 +42,9 @@ class Outcomes:
         self._assumed: set[Name] = set()
 
     def index(self, job: Job, names: set[tuple[str, str]]) -> list[Name]:
-        """Set the (kind, name) pairs by which a job is found. Return its old and new names, each as (namespace,
-        name).
+        """Set the (kind, name) pairs by which dependencies can refer to a job. An empty set removes the job.
+
+        Return the job's old and new names, each as (namespace, name). The outcomes for these names may have changed.
         """
         old = self.names.pop(job, set())
         for kind, name in old - names:
@@ -57,7 +58,9 @@ class Outcomes:
         return [(job.namespace, name) for _, name in old | names]
 
     def jobs(self, name: Name, kind: str = "") -> list[Job]:
-        """Return the jobs of a name, and of a kind if one is given."""
+        """Return the jobs that dependencies can refer to by this (namespace, name). A `kind` restricts them to that
+        kind.
+        """
         return [job for each, job in self._jobs.get(name, {}) if kind in ("", each)]
 
     def is_terminating(self, name: Name) -> bool:
@@ -70,7 +73,9 @@ class Outcomes:
         )
 
     def is_suspended(self, name: Name, kind: str = "") -> bool:
-        """Return whether a workload of a name, and of a kind if one is given, is suspended."""
+        """Return whether the workload with this (namespace, name) is suspended. A `kind` restricts the search to that
+        kind.
+        """
         if kind in ("", "vcjob") and (vcjob := self._cache.cluster_state.vcjobs.get("/".join(name))) is not None:
             return status.vcjob({"status": msgspec.to_builtins(vcjob.status)}).state == status.SUSPENDED
         for source in kinds.BY_NAME.values():
@@ -84,10 +89,11 @@ class Outcomes:
         self._assumed.update([(job.namespace, name) for _, name in self.names.get(job, set())])
 
     def of(self, name: Name, *, with_parts: bool) -> dict[str, str]:
-        """Return the outcome of each workload with this name, by kind.
+        """Return the outcome of each workload with this (namespace, name), by lower-case kind.
 
-        A workload can have the same name as its controller, like the submitter Job of a RayJob. Such a workload is
-        included only if `with_parts` is set.
+        An outcome is one of `ENDS`, or `GOES_ON` if the workload has not ended, or `UNWATCHED` if the scheduler cannot
+        see its status. A workload can have the same name as its controller, like the submitter Job of a RayJob. Such a
+        workload is included only if `with_parts` is set.
         """
         derived, found = self._cache.derived, dict[str, str]()
         for kind, job in self._jobs.get(name, {}):

@@ -1,8 +1,9 @@
-"""Stores which dependencies of a job are met, so that this survives a restart and the deletion of ended jobs.
+"""Stores which dependencies of a job are met. The record survives a scheduler restart, and the deletion of the jobs
+that were waited for.
 
-The record is written to objects that the scheduler may write anyway. Normally it is an annotation of the job's
-PodGroup, which outlasts the pods. A derived gang can use its unused generated PodGroup. For a job without any PodGroup,
-the record is a condition on some of the pods.
+The record is written to objects that the scheduler has permission to write anyway. Normally it is an annotation of the
+job's PodGroup, which outlasts the pods. A derived gang has no PodGroup of its own, but uses any PodGroup that the
+controller has generated for its pods. For a job without any PodGroup, the record is a condition on some of the pods.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -31,7 +32,7 @@ class ProgressStore:
 
     It has two caches:
 
-    - Each job's progress, keyed by the `scoped_uid` of `Origin.uid`.
+    - Each job's progress, keyed by the namespace and uid of the object that the user submitted.
     - The text last sent to each PodGroup or pod, keyed by that object's uid. An entry is dropped with its object.
     """
 
@@ -51,7 +52,11 @@ class ProgressStore:
             self.forget(job.namespace, uid)
 
     def load(self, job: Job, origin: Origin) -> Progress:
-        """Return a job's progress. A record that is unreadable, or was copied from another job, is ignored."""
+        """Return the record of which dependencies of a job are met, from the cache or else from the job's PodGroup and
+        pods.
+
+        A stored record is ignored if it is unreadable, or was copied from another job.
+        """
         key = scoped_uid(job.namespace, origin.uid)
         if self._cache.derived.workloads.owner(job.namespace, origin.uid) is not None:
             self._owners[job] = origin.uid
@@ -96,10 +101,11 @@ class ProgressStore:
         return [group for key in keys if (group := self._cache.derived.unused.get(key)) is not None]
 
     def _number(self, job: Job, uid: str, shown: str, text: str) -> int:
-        """Return an outbox number for writing `text` to the object `uid`, or 0 if no write is needed.
+        """Register a write of the progress `text` to the PodGroup or pod `uid`, and return the write's number in the
+        outbox.
 
-        No write is needed if `text` was the last text sent. If nothing was sent, `text` is compared with `shown`, the
-        object's current text.
+        Return 0 if no write is needed, because `text` was the last text sent to the object. If nothing has been sent
+        yet, `text` is compared with `shown`, the text that the object has now.
         """
         if self._sent.get(uid, shown) == text:
             return 0

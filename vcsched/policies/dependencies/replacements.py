@@ -1,9 +1,9 @@
 """Lets a job that `vcsched update` creates keep the queue position of the pending job that it replaces.
 
-The new job names the old job in the annotation `vcsched.io/replaces`. Users can write that annotation, so it is only a
-request. The request is granted if the scheduler has just seen the old job's deletion, and both jobs have the same
-namespace, name and minimum. A position is passed on only once. The grant is recorded in a pod condition, which users
-cannot write. The events of the two jobs may arrive in any order.
+The new job names the old job in the annotation `vcsched.io/replaces`. Users can write that annotation, so the scheduler
+checks it. The position is passed on only if the scheduler has just seen the old job's deletion, and both jobs have the
+same namespace, name and minimum. It is passed on only once. The inherited position is recorded in a pod condition,
+which users cannot write. The events of the two jobs may arrive in any order.
 """
 
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, override
@@ -39,10 +39,10 @@ class _Place(NamedTuple):
 class Replacements(Policy):
     """Lets a job that replaces a pending one inherit its position in the queue, by setting `Job.queued_since`.
 
-    `unsettled` has the changed pods and PodGroups that have the annotation `vcsched.io/replaces`, by uid.
+    `unsettled` has the changed pods and PodGroups whose annotation `vcsched.io/replaces` has yet to be checked, by uid.
 
-    The position of a deleted job is remembered under the `scoped_uid` of the job's workload. The oldest positions are
-    dropped.
+    The position of a deleted job is remembered under the namespace and uid of the job's workload. Only the latest
+    `_MOST_PLACES` positions are kept.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -77,8 +77,8 @@ class Replacements(Policy):
     def begin_session(self) -> None:
         """Give each replacement job the queue position of the job that it replaces.
 
-        If that is not possible yet, it is tried again as long as the replacement is new. The old job's deletion may not
-        have arrived.
+        The deletion of the old job may not have arrived yet. So a replacement that gets no position is tried again in
+        each session, until it is `HANDOVER_S` old.
         """
         state, asking = self._cache.cluster_state, dict["Job", Pod | PodGroup]()
         for uid, obj in self.unsettled.items():
@@ -113,9 +113,10 @@ class Replacements(Policy):
         return True
 
     def _take(self, job: Job, uid: str, replaced: str) -> float:
-        """Claim for `job` the queue position of the deleted job whose uid is `replaced`.
+        """Pass the queue position of a deleted job on to `job`, if `job` is a valid replacement.
 
-        Return the time at which the deleted job began to wait, or 0 if `job` may not have the position.
+        `replaced` is the uid of the deleted job's workload, and `uid` that of the new job's. Return the unix time at
+        which the deleted job began to wait, or 0 if `job` does not get the position.
         """
         key = scoped_uid(job.namespace, replaced)
         place, space = self._places.get(key), self._cache.cluster_state.space

@@ -1,7 +1,8 @@
 """Keeps a job out of its queue until its dependencies have ended, so that no action or plugin sees the job.
 
-Dependencies are checked when a session begins. A job is checked if it has changed, or if an object with the name of one
-of its dependencies has changed. A namespace is ignored until one of its objects has the annotation `vcsched.io/after`.
+Dependencies are checked when a session begins, but only for the jobs that may be affected: a job that has changed, and
+a job that waits for a name under which some object has changed. A namespace is ignored until one of its objects has the
+annotation `vcsched.io/after`.
 """
 
 from collections import deque
@@ -67,7 +68,7 @@ class Dependencies(Policy):
 
     @override
     def arrived(self, obj: Any) -> None:
-        """Note an object that was added or changed."""
+        """Mark the jobs whose dependencies must be checked again because `obj` was added or changed."""
         annotations = getattr(obj.metadata, "annotations", None)  # some kinds are read without them
         if not isinstance(annotations, dict) or not (self.waiting or AFTER in annotations):
             return
@@ -91,7 +92,8 @@ class Dependencies(Policy):
     def leaves(self, message: Deleted) -> None:
         """Note an object that is about to be removed. If it is a job that has ended, remember its outcome.
 
-        The job may have ended so recently that no session has seen the outcome.
+        Jobs that wait for the deleted job need that outcome, and the job may have ended so recently that no session has
+        seen it.
         """
         namespace, _, name = message.key.partition("/")
         if namespace not in self.waiting:
@@ -140,7 +142,10 @@ class Dependencies(Policy):
 
     @override
     def begin_session(self) -> None:
-        """Judge the jobs that have changed, and those that wait for them."""
+        """Check the dependencies of the jobs that have changed, and of the jobs that wait for those.
+
+        A job with an unmet dependency is taken out of its queue, and a job whose dependencies are met is put back.
+        """
         if not self.waiting:
             return
         changed = [*self._stale, *self._cache.cluster_state.touched.values()]
@@ -255,9 +260,11 @@ class Dependencies(Policy):
         return messages.BEHIND_SUSPENDED.format(job=wanted.target, cause=traced[1])
 
     def _is_leaving(self, name: Name, outcome: str) -> bool:
-        """Return whether dependent jobs should keep waiting for the job `name`, although it ended without success.
+        """Return whether jobs that wait for any end of the job `name` should wait a little longer, although it has
+        ended.
 
-        A deleted job may yet be replaced, and terminating pods may still be saving their work.
+        That is so while a job that did not succeed has terminating pods, which may still be saving their work. It is
+        also so for `REPLACEMENT_S` after a deletion, because a job of the same name may yet replace the deleted job.
         """
         if outcome == COMPLETED or not (outcome == DELETED or self.outcomes.is_terminating(name)):
             return False
@@ -282,9 +289,10 @@ class Dependencies(Policy):
         return {kind: outcome for kind, outcome in found.items() if wanted.kind in ("", kind)}
 
     def _is_back(self, name: Name, kind: str, found: dict[str, str]) -> bool:
-        """Return whether a job that had ended and was deleted exists again.
+        """Return whether a job that had ended and was deleted has been created again under the same name and `kind`.
 
-        A PodGroup without live pods does not count.
+        `found` has the present outcomes for `name`, by kind. A PodGroup whose pods have all ended does not count as
+        created again.
         """
         if kind in BY_PODS and found.get(kind) == GOES_ON:
             tasks = [task for job in self.outcomes.jobs(name, kind) for task in job.tasks.values()]
@@ -329,7 +337,11 @@ class Dependencies(Policy):
                 del suspended[job]
 
     def _trace_chains(self, namespace: str) -> None:
-        """Update the reason of each job that waits, directly or not, for a failing or suspended dependency."""
+        """Update the reasons of the jobs that wait, directly or through other jobs, for a job that is stuck.
+
+        A job is stuck if one of its own dependencies is suspended, or has a problem that will not pass by itself, such
+        as having failed.
+        """
         faults = {job: _as_cause(job, why) for job, why in self._faults.get(namespace, {}).items()}
         changed: list[Job] = []
         for table, causes in [(self._behind, faults), (self._behind_suspended, self._suspended.get(namespace, {}))]:
@@ -341,10 +353,10 @@ class Dependencies(Policy):
                 self._judge(job, Origin(self._cache, job))
 
     def _trace(self, namespace: str, causes: dict[Job, str]) -> dict[Job, tuple[Dependency, str]]:
-        """Find the jobs that wait for a job in `causes`, directly or through other jobs.
+        """Find the jobs that wait for a stuck job, directly or through other jobs.
 
-        Return a map from each waiting job to a pair: the dependency that blocks the job, and the nearest text in
-        `causes`.
+        `causes` maps each stuck job to a text that says why it is stuck. Return a map from each waiting job to (the
+        job's own dependency that leads to a stuck job, the text of the nearest stuck job).
         """
         behind: dict[Job, tuple[Dependency, str]] = {}
         followed: set[tuple[str, str]] = set()  # many jobs can share a name, as the steps of a workflow do
@@ -362,12 +374,10 @@ class Dependencies(Policy):
         return behind
 
     def _find_cycles(self, namespace: str) -> dict[Job, Why]:
-        """Return the jobs of a namespace that are in a dependency cycle, each with its reason.
-
-        The graph has edges from each job to its dependencies, and from each dependency to the jobs with that name.
-        Direct edges between jobs would be too many when many jobs share a name.
-        """
+        """Return the jobs of a namespace that are in a dependency cycle, each with a reason that names the cycle."""
         waiting = self.waiting[namespace]
+        # Edges lead from each job to its dependencies, and from each dependency to the jobs with that name. Direct
+        # edges between jobs would be too many when many jobs share a name.
         graph: dict[Job | Dependency, Sequence[Job | Dependency]] = dict(waiting.items())
         for each in dict.fromkeys([each for unmet in waiting.values() for each in unmet]):
             graph[each] = self.outcomes.jobs((namespace, each.name), each.kind)
@@ -425,6 +435,8 @@ def _summary(obstacles: list[Why], has_deadline: bool) -> Why:
 
     If some of the `obstacles` will not resolve by themselves, return the first such obstacle. Otherwise the reason
     names one dependency and counts the others. A suspended dependency is named in preference.
+
+    With `has_deadline`, the reason also warns that the Job's `activeDeadlineSeconds` run while it waits.
     """
     for why in obstacles:
         if why.message is not messages.WAITS:

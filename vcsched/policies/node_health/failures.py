@@ -1,8 +1,9 @@
 """Tracks recent pod failures, by node and by the pods' owner. Nothing is persisted, so a new leader starts afresh.
 
-Users can cause most failures themselves: they control their programs, and most reasons for which a kubelet rejects a
-pod, such as sysctls, AppArmor profiles and NUMA alignment. Such failures count against a node only if different jobs
-have them there. A node is paused only for rejections that the node itself must have caused.
+Users can cause most failures themselves. They control their programs, and also most reasons for which a kubelet rejects
+a pod, such as sysctls, AppArmor profiles and NUMA alignment. So a node counts as faulty for such failures only if
+several different jobs fail on it. A node is *paused*, which means set aside for a while, only for rejections that the
+node itself must have caused.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -32,7 +33,8 @@ class NodeFailures:
 
     - `failed`: the jobs whose pods have failed here since a pod last succeeded. At most `REPEATED` are kept.
     - `unfit`: how many pods the kubelet rejected for lack of resources.
-    - `barred`: the owners whose pods were rejected in two attempts. Their pods no longer use the node.
+    - `barred`: the owners, such as Jobs, whose pods the kubelet has rejected in two separate attempts to start. Their
+      pods no longer use the node.
     - `expires`: when this record is dropped.
     """
 
@@ -45,9 +47,10 @@ class NodeFailures:
         self._first_rejected: dict[Owner, float] = {}  # unix times
 
     def rejected(self, task: Task, reason: str, now: float, steady: float) -> None:
-        """Record that the kubelet rejected a pod because of a problem of the node, and pause the node.
+        """Record that the kubelet rejected a pod because of a problem of the node, and set the node aside for a while.
 
-        Several rejections from one attempt of a job count as one.
+        If a pod of the same owner was rejected in an earlier attempt to start, the owner is also barred from the node.
+        Pods that are rejected together count as one attempt.
         """
         first = self._first_rejected.setdefault(_owner(task), now)
         if task.created > first or now - first >= _ATTEMPT_S:
@@ -68,7 +71,9 @@ class PodFailures:
         self.of_owner: dict[Owner, dict[str, float]] = {}
 
     def failed(self, task: Task, pod: Pod, now: float, steady: float) -> None:
-        """Count a pod that has failed on its node. `task` still shows its previous version."""
+        """Record a pod's failure against its node and its owner. `pod` is the failed version; `task.pod` is the
+        previous one.
+        """
         reason, job, name = pod.status.reason, task.job, pod.spec.node_name
         is_rejected = bool(reason) and task.pod.status.phase != "Running"
         if reason == "DeadlineExceeded" or (not is_rejected and job is not None and not job.is_ready()):
@@ -90,9 +95,10 @@ class PodFailures:
             record.expires = max(steady, record.pause.until) + MEMORY_S
 
     def succeeded(self, task: Task) -> bool:
-        """Record that a pod has succeeded, and clear the failures of its node. Return whether there were any.
+        """Record that a pod has succeeded, and clear the failures of its node. Return whether the node had any.
 
-        A paused node stays paused, because the pod may not have needed the faulty device.
+        A node that is set aside for rejecting pods stays set aside, because this pod may not have needed the faulty
+        device.
         """
         self.of_owner.get(_owner(task), {}).pop(task.node_name, None)
         record = self.of_node.get(task.node_name)

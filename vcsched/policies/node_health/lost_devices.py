@@ -1,4 +1,7 @@
-"""Devices that a node has lost. Kubernetes leaves their pods running, so the jobs there are warned."""
+"""Detects that a node has lost devices, such as GPUs, and builds the warnings for the jobs on the node.
+
+Kubernetes leaves the pods that use a lost device running, so their users would not notice otherwise.
+"""
 
 from contextlib import suppress
 from typing import TYPE_CHECKING
@@ -31,11 +34,9 @@ def losses_of(state: ClusterState, node: Node) -> dict[str, list[Task]]:
 
 
 def _of_plugins(state: ClusterState, node: Node) -> dict[str, list[Task]]:
-    """Find the device plugin resources of which a node has lost devices.
+    """Find the extended resources, served by device plugins, of which a node has lost some devices.
 
-    Return a map from a sentence about each loss to the pods that use the resource. A kubelet leaves an unhealthy device
-    in `capacity`, but removes a vanished one. So the allocatable amount is compared with both the capacity and the
-    usage.
+    Return a map from a sentence about each loss to the pods on the node that use that resource.
     """
     found, status, cells = {}, node.obj.status, state.nodes.cells
     for name, quantity in status.capacity.items():
@@ -43,6 +44,8 @@ def _of_plugins(state: ClusterState, node: Node) -> dict[str, list[Task]]:
             continue
         column = state.space.index[name]
         offered, had = cells.alloc[column][node.row], cells.used[column][node.row]
+        # A kubelet leaves an unhealthy device in `capacity`, but removes a vanished one. So the allocatable amount is
+        # compared with both the capacity and the usage.
         if quantity != status.allocatable.get(name):
             had = max(had, amounts({name: quantity}).get(name, 0.0))
         if offered < had:

@@ -1,4 +1,7 @@
-"""Which of the nodes with a fault are set aside. The limit keeps a false alarm from stopping the cluster."""
+"""Chooses which faulty nodes are set aside.
+
+Only a limited percentage of the nodes is set aside, so that a false alarm on all nodes cannot stop the cluster.
+"""
 
 from collections import Counter
 from collections.abc import Collection
@@ -14,9 +17,9 @@ if TYPE_CHECKING:
 def within_limit(faulty: list[Node], nodes: Collection[Node], percent: int) -> set[str]:
     """Return the names of the `faulty` nodes to exclude from scheduling.
 
-    At most `percent` of all nodes are excluded. The same limit applies within each group of nodes that have the same
-    kinds of devices. Nodes that are excluded already are chosen first. Nodes that are cordoned or not ready are never
-    chosen.
+    At most `percent` of all `nodes` are excluded, rounded up. The same limit applies within each group of nodes that
+    have the same kinds of devices. Nodes that are excluded already are chosen first. Nodes that are cordoned or not
+    ready are never chosen.
     """
     faulty = [node for node in faulty if not outage_of(node)]
     if all(node.health.is_set_aside for node in faulty) and len(faulty) <= ceil(len(nodes) * percent / 100):

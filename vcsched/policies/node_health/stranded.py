@@ -1,10 +1,11 @@
 """Handles *stranded* pods: pods on a node that is not ready.
 
-Kubernetes never ends such a pod, because the pod may still run. This module warns the pod's job, and force-deletes the
-pod if the pod allows that. A pod is not deleted while it tolerates the outage.
+Kubernetes never ends such a pod, because it cannot know whether the pod still runs. This module warns the pod's job,
+and force-deletes the pod if the pod allows that. A pod is not deleted while it tolerates the outage.
 
-Waits are measured from the moment when this scheduler first saw the outage. So neither a restart nor a wrong clock
-shortens them. The writer reads the node again before it deletes a pod.
+The wait before a deletion is measured from the moment when this scheduler first saw the outage, and not from the node's
+timestamps. So neither a restart nor a wrong clock shortens it. Just before it deletes a pod, the I/O process reads the
+node again.
 """
 
 from dataclasses import dataclass
@@ -41,14 +42,18 @@ KUEUE_OVERDUE_S: Final = 60.0
 AGAIN_S: Final = 20.0
 """How often the pods of a node that is down are checked again, for new annotations and failed deletions."""
 LARGE: Final = 0.3
-"""The fraction of nodes that, if down (and more than one), suggests a network fault and suspends force deletion."""
+"""If this fraction of the nodes is down, and more than one node, force deletion is suspended.
+
+Such an outage suggests a network fault, during which the pods probably still run.
+"""
 
 
 @dataclass(slots=True)
 class _Outage:
-    """The outage of one node.
+    """One period in which a node is not ready.
 
-    `since` is when it was first seen, and `due` when its pods are next checked (monotonic).
+    `since` is when the scheduler first saw the outage, and `due` is when the node's pods are next checked. Both are
+    steady times.
     """
 
     is_unreachable: bool
@@ -77,7 +82,9 @@ class StrandedPods(Policy):
         return [task for task in job.tasks.values() if task.node in self._outages and task.pod.spec.node_name]
 
     def running(self, job: Job) -> list[Task]:
-        """Return the stranded pods of a job that still count for its minimum."""
+        """Return a job's pods on nodes that are not ready, without the terminating ones. They still count for its
+        minimum.
+        """
         return [task for task in self.of(job) if task.status in EVICTABLE]
 
     def since(self, task: Task) -> float:
@@ -88,7 +95,8 @@ class StrandedPods(Policy):
     def spared_s(self, task: Task) -> float:
         """Return for how many seconds a pod's node may be down before the pod is force-deleted; possibly infinity.
 
-        Evicting the pod would end this grace time. Return 0 if the pod does not allow force deletion.
+        That is how long the pod tolerates the outage. A terminating pod tolerates none, so evicting the pod would cut
+        this time short. Return 0 for a pod that does not allow force deletion.
         """
         assert task.node is not None
         outage, has_opted_in = self._outages[task.node], self._has_opted_in(task)
@@ -131,7 +139,7 @@ class StrandedPods(Policy):
 
     @override
     def begin_session(self) -> None:
-        """Read the changed nodes before a session, and force-delete the pods that are due."""
+        """Find the nodes that have gone down or come back, and force-delete the stranded pods whose wait is over."""
         steady = self._cache.steady()
         if (self._state.epoch, self._state.node_log.position) != (self._epoch, self._position):
             self._read_nodes(steady)
@@ -224,7 +232,11 @@ class StrandedPods(Policy):
         return not (is_stateful or podflags.is_daemon(task.pod) or self._cache.options.force_delete == "never")
 
     def _has_opted_in(self, task: Task) -> bool | None:
-        """Return whether a pod allows force deletion once its toleration ends; None if nothing specifies that."""
+        """Return whether a pod may be force-deleted once it no longer tolerates its node's outage.
+
+        The annotations on force deletion decide, and otherwise the scheduler's option that allows it for all batch
+        jobs. Return None if neither says anything about the pod.
+        """
         if (said := stated(self._cache.cluster_state, task, keys.SAFE_TO_FORCE_DELETE, if_invalid=False)) is not None:
             return said
         if stated(self._cache.cluster_state, task, keys.KUEUE_SAFE_TO_FORCE_DELETE, if_invalid=False) is False:
@@ -263,7 +275,7 @@ def _follows_kueue(task: Task, outage: _Outage) -> bool:
 
 
 def _subject(task: Task) -> Reference:
-    """Return the object on which a pod's user looks for events: the workload, and without one the pod."""
+    """Return the object that gets the events about a pod: its workload or controller, or else the pod itself."""
     if task.job is not None and task.job.derived is not None and task.job.derived.about is not None:
         return task.job.derived.about
     if (owner := controller_ref(task.pod.metadata)) is not None:

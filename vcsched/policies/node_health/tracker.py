@@ -1,4 +1,7 @@
-"""Keeps `Node.health` current, and gives each pod its `Exposure`. In a healthy cluster it stores nothing."""
+"""Keeps `Node.health` up to date, and computes which failures and maintenance affect each pod (`Exposure`).
+
+In a healthy cluster, nothing is stored.
+"""
 
 from bisect import bisect_right
 from math import inf
@@ -30,8 +33,8 @@ class NodeHealth(Policy):
 
     - `marked`: the nodes that are not `HEALTHY`, by name.
     - `starts`: the start times of all maintenance windows, sorted.
-    - `next_change`: the next unix time at which `runs_into` will give another result. Only the pods that were checked
-      since the last `refresh` count.
+    - `next_change`: the next unix time at which it becomes too late for some pending pod to start and still end before
+      a maintenance. Only the pods passed to `runs_into` since the last `refresh` count.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -59,7 +62,8 @@ class NodeHealth(Policy):
     def node_changed(self, node: Node, *, is_gone: bool = False) -> None:
         """Note that a node has changed.
 
-        A cordon or a reboot clears the node's recorded pod failures, since that is how nodes are repaired.
+        If the node is cordoned or not ready, its recorded pod failures are cleared, because it is probably being
+        repaired.
         """
         self.unread[node.name] = None
         if node.name in self.failures.of_node and (is_gone or outage_of(node)):
@@ -67,9 +71,9 @@ class NodeHealth(Policy):
 
     @override
     def pod_ended(self, task: Task, pod: Pod) -> None:
-        """Record a pod's success or failure, unless it was deleted or disrupted.
+        """Record a pod's success or failure for the health of its node. A pod that was deleted or disrupted is ignored.
 
-        `task` still shows its previous version.
+        `pod` is the version that has ended, and `task.pod` is still the previous one.
         """
         if pod.metadata.deletion_timestamp is not None or not (pod.spec.node_name and self.policy.counts_failed_pods):
             return
@@ -98,9 +102,10 @@ class NodeHealth(Policy):
         return rows + [nodes[name].row for name in exposure.failed_on if name in nodes]
 
     def runs_into(self, task: Task) -> float:
-        """Return the unix time at which a maintenance would interrupt a pod that starts now.
+        """Return the start of the latest maintenance that would interrupt a pod if the pod started now.
 
-        If several maintenances would, return the latest start. If none would, return -inf.
+        The pod cannot use a node whose maintenance starts at this unix time or earlier. Return -inf if no maintenance
+        would interrupt the pod.
         """
         if not self.starts:
             return -inf
@@ -111,14 +116,20 @@ class NodeHealth(Policy):
         return self.starts[passed - 1] if passed else -inf
 
     def allowed_s(self, task: Task) -> float:
-        """Return the longest run time, in seconds, with which a pod would end before the maintenance from `runs_into`.
+        """Return the longest run time, in seconds, with which a pod would end before the maintenance that now blocks
+        it.
 
-        Return 0 if no run time is short enough, or if there is no such maintenance.
+        That is the maintenance from `runs_into`. Return 0 if no run time is short enough, or if there is no such
+        maintenance.
         """
         return max(0.0, self.runs_into(task) - self._now - MARGIN_S)
 
     def version(self) -> object:
-        """Return a value that changes when `runs_into` may differ for a pod that has not changed."""
+        """Return a value that changes whenever `runs_into` may give a new result for a pod that has not changed.
+
+        That happens when maintenance windows, time limits or the trust in run time estimates change. Callers use the
+        value to invalidate their caches.
+        """
         state = self._state
         return (tuple(self.starts), state.global_version, state.lengths.credit_changes) if self.starts else None
 
@@ -141,7 +152,10 @@ class NodeHealth(Policy):
     # ------------------------------------------------------------------ nodes
 
     def refresh(self, now: float, steady: float) -> list[tuple[Node, Health]]:
-        """Update the nodes before a session, and return those that have changed with their previous health."""
+        """Update `Node.health` of all nodes before a session.
+
+        Return (node, previous health) for each node whose health has changed.
+        """
         self._now, self.next_change = now, inf
         if self.unread:
             for name in self.unread:
@@ -161,7 +175,10 @@ class NodeHealth(Policy):
         return changed
 
     def reopens_in_s(self, now: float, steady: float) -> float:
-        """Return the time until the next maintenance or pause of a node ends; infinity if none does."""
+        """Return the seconds until some node's maintenance ends, or a node that rejected pods is tried again.
+
+        Return infinity if neither is expected.
+        """
         waits = [window.end - now for window in self._windows.values()]
         waits += [record.pause.until - steady for record in self.failures.of_node.values()]
         return min([wait for wait in waits if wait > 0], default=inf)

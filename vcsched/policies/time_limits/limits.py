@@ -1,8 +1,9 @@
 """Applies the time limits of queues to jobs before each session.
 
-A job that nears its limit is warned. At the limit it is stopped, and no further pod of that `Run` starts. A session
-sees only `Task.limit_s`, which counts as a declared run time. A simulation only computes `Task.limit_s` here, and ends
-the pods itself. While no Queue has a time limit, nothing is counted or written.
+A job that nears its limit is warned. At the limit its pods are stopped, and no further pod of it starts. In an array,
+each index has its own limit (see `Run`). A session sees only `Task.limit_s`, which counts as a declared run time. In a
+simulation, this module only computes `Task.limit_s`, and the simulation ends the pods. While no Queue has a time limit,
+nothing is counted or written.
 """
 
 from math import inf
@@ -38,8 +39,8 @@ class TimeLimits(Policy):
 
     `times` caches the settings of each queue that has some, until `ClusterState.global_version` changes.
 
-    When a `Run` has no pods left, as in a suspended job, its clock is saved under the run's key. The oldest saved
-    clocks are dropped.
+    A `Run` counts the time that one job has run. If the job has no pods left, as when it is suspended, its `Run` is
+    kept so that counting continues when it resumes. Only the latest `_MOST_PARKED` such runs are kept.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -55,14 +56,14 @@ class TimeLimits(Policy):
 
     @override
     def arrived(self, obj: Any) -> None:
-        """Look for the condition `STOPPED` on a changed pod."""
+        """If a changed pod has the condition `STOPPED`, start the timer after which the scheduler deletes that pod."""
         task = self._state.tasks.get(obj.metadata.uid) if self.times and type(obj) is Pod else None
         if task is not None and task.job is not None and self._cache.options.is_live:
             self.stops.seen(task)
 
     @override
     def hold_reason(self, pod: Pod) -> str:
-        """Return why a pod may not start, or ""."""
+        """Return a message if a pending pod may not start because its job has used up its time limit; otherwise ""."""
         task = self._state.tasks.get(pod.metadata.uid) if self.times else None
         return texts.USED_UP if task is not None and task.limit_s == 0 and not pod.spec.node_name else ""
 
@@ -110,7 +111,10 @@ class TimeLimits(Policy):
         return {job: None for name in changed for job in queues[name].jobs.values()}
 
     def judge(self, job: Job, now: float) -> None:
-        """Bring the runs of a job and `Task.limit_s` of its pods up to date."""
+        """Update the time that a job has run, and set `Task.limit_s` of its pods.
+
+        Also warn the job if it nears its time limit, and stop it at the limit. Simulations skip these two steps.
+        """
         times = self.times.get(job.queue_name, _OFF) if job.attached else _OFF
         old = self._runs.pop(job, {})
         if times.default_s == inf and not old:
@@ -137,9 +141,11 @@ class TimeLimits(Policy):
         self._show(job, limits)
 
     def _divide(self, job: Job) -> dict[str, list[Task]]:
-        """Group a job's pods by the `Run` whose time limit they share. Return the groups by run key.
+        """Group a job's pods so that the pods of one group share one time limit. Return the groups by the key of their
+        `Run`.
 
-        Pods that are or may be services are left out.
+        A gang is one group. Each index of an array and each notebook is a group of its own. Pods that are or may be
+        services have no time limit, and are left out.
         """
         owner = controller_ref(job.obj.metadata) if job.obj is not None else None
         uid = job.uid if owner is None else owner.uid  # a controller may make its PodGroup again
@@ -242,7 +248,9 @@ class TimeLimits(Policy):
                 self._cache.accounting.touch(job)  # it may now fit before a reservation or a maintenance
 
     def _tell(self, job: Job, task: Task, reason: str, message: str) -> None:
-        """Send an event to the workload that the user has made, or else to the pod's controller or the pod."""
+        """Send a warning event about a time limit to the job's workload, or else to the controller of `task` or its
+        pod.
+        """
         owner = controller_ref(task.pod.metadata)
         if job.derived is not None or (owner is None and len(job.tasks) > 1):
             about = reference_of(job)

@@ -18,7 +18,10 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 NOTICE_S: Final = 3600.0
-"""The minimum time that a run has left after a limit is added or lowered, and the maximum lead time of the warning."""
+"""The least time that a started job may go on running after its time limit is added or lowered.
+
+It is also the longest time by which the warning precedes the limit.
+"""
 _CLOCKS_DIFFER_S: Final = 10.0
 _MESSAGE: Final = re.compile(r"ran (\d{1,12}) of (\d{1,12}) seconds before this pod")
 _WARNED: Final = "Warned"
@@ -71,7 +74,9 @@ class Run:
         return self._earlier_s + (0.0 if self._since is None else max(0.0, now - self._since))
 
     def recover(self, tasks: list[Task], now: float) -> None:
-        """Restore the clock and limit of a run that was not tracked so far, from its pods and their conditions."""
+        """Restore the time used and the limit from the run's pods and their conditions, as after a scheduler
+        restart.
+        """
         records = [(task, _record_on(task)) for task in tasks]
         for task, record in records:
             self._earlier_s = max(self._earlier_s, _age_s(task, now) + (0 if record is None else record.before_s))
@@ -88,9 +93,10 @@ class Run:
             self._since = now
 
     def apply(self, limit_s: float, now: float) -> bool:
-        """Set the run's time limit, and return whether that shortens a run that has started.
+        """Apply the time limit `limit_s` to this run. Return whether that shortens a run that has started.
 
-        A new or lowered limit counts from now.
+        For a run that has started, a new or lowered limit counts from now, and leaves the run at least `NOTICE_S`. But
+        it never lets the run go on longer than the previous limit did.
         """
         before_s = self.allowed_s
         most_s = self.used_s(now) + max(limit_s, NOTICE_S) if self.has_started else limit_s
@@ -120,9 +126,10 @@ class Run:
         return max(1.0, float(round(self.left_s(now) + _age_s(task, now))))
 
     def unwritten(self, tasks: list[Task], now: float) -> tuple[Task, Record] | None:
-        """Return the `Record` of this run that still has to be written, together with the pod to write it on.
+        """Return (pod, record) if this run's clock must be saved in a condition of one of its pods, `tasks`.
 
-        Return None if one of `tasks` has the current record already, or if no record is needed.
+        Return None if one of these pods has an up-to-date record. Also return None if the run has not started or is
+        stopped.
         """
         carriers = [task for task in tasks if is_on_node(task) == self.is_running]
         found: tuple[Task, Record] | None = None

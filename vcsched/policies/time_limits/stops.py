@@ -1,8 +1,8 @@
 """Ends the pods that have the condition `STOPPED`.
 
-`limits` writes that condition for time limits, and the history writes it for idle GPUs. The controller `stop` then
-gives the pod a deadline that has passed, which ends the pod but keeps its log. The scheduler has no permission to set a
-deadline. It deletes the pod if the controller does not act.
+The module `limits` writes that condition for time limits, and the history writes it for idle GPUs. The controller
+`stop` then sets the pod's `activeDeadlineSeconds` to 1, which ends the pod but keeps its log. The scheduler has no
+permission to do that itself. If the controller does not act in time, the scheduler deletes the pod.
 """
 
 import logging
@@ -20,9 +20,11 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 AGAIN_S: Final = 60.0
-"""How long to wait before repeating a write that has failed, or that the pod does not show."""
+"""The seconds after which a write to a pod is repeated if it has failed, or if the watch has not shown its effect."""
 CONTROLLER_S: Final = 60.0
-"""How long the controller `stop` may take to give a stopped pod its deadline. The pod is then deleted."""
+"""The seconds that the controller `stop` has to set a stopped pod's deadline. After that, the scheduler deletes the
+pod.
+"""
 
 
 class Marking(NamedTuple):
@@ -57,12 +59,16 @@ class Stops:
             self._mark(task, message)
 
     def seen(self, task: Task) -> None:
-        """Start the deletion deadline of a pod if it shows the condition `STOPPED`."""
+        """If a pod has the condition `STOPPED`, start the timer after which the scheduler deletes it."""
         if stop_reason(task.pod) and not isinstance(self.pods.get(task.uid), Ending) and not _is_done(task):
             self.pods[task.uid] = Ending(self._cache.steady() + CONTROLLER_S)
 
     def advance(self) -> None:
-        """Forget the pods that have ended, and take the next step for those that are overdue."""
+        """Forget the stopped pods that have ended, and act on those that are overdue.
+
+        If the condition `STOPPED` has not appeared on a pod, it is sent again. If the pod has the condition but still
+        runs, it is deleted. Neither happens while evictions are paused.
+        """
         tasks, steady = self._cache.cluster_state.tasks, self._cache.steady()
         for uid, phase in list(self.pods.items()):
             if (task := tasks.get(uid)) is None or _is_done(task):

@@ -1,6 +1,8 @@
 """Access to the API server, and Kubernetes objects as typed values.
 
 The package covers object types, API paths, login, watches, writes and leader election. It makes no scheduling
-decisions. Its code runs in a separate thread or process (`io`). The session thread communicates with that code only
-through the plain values of `link`, and otherwise imports only `objects` and `keys`.
+decisions.
+
+The code that talks to the API server is called the *I/O side* (see `io`). It runs in a process or thread of its own,
+and exchanges only the messages in `link` with the session thread.
 """

@@ -1,15 +1,16 @@
-"""Makes schedulers that divide the cluster by a hash agree on their number, so that no node belongs to two of them.
+"""Makes the replicas of a sharded scheduler agree on how many replicas there are.
 
-While the number changes, replicas with the old and the new number run side by side, and their hash rings assign some
-nodes differently. So the number in force is stored in a separate Lease, which each replica reads whenever it renews its
-own lease. A replica that reads a number other than its own exits. A replica that writes a new number waits for a whole
-lease duration before it starts. By then every other replica has read the number, or has had all its API requests
-blocked (`http.fence`).
+The replicas divide the nodes by a hash ring, which depends on the replica count. During a rollout, pods with the old
+and the new count run side by side, and could both schedule onto one node. To prevent that, the agreed count is stored
+in a separate Lease:
 
-The youngest pod decides the number. An older pod that restarts adopts the stored number, whatever its environment says.
+- Each replica reads that Lease whenever it renews its own leader lease, and exits if the count has changed.
+- A replica that writes a new count waits for a whole lease duration before it starts. By then every other replica has
+  either read the new count, or failed to renew its lease and stopped all API requests (`http.fence`).
+- The youngest pod decides the count. An older pod that restarts adopts the stored count, whatever its environment says.
 
-In the Lease, `holderIdentity` is the number, and `acquireTime` is the creation time of the pod that wrote it.
-`renewTime` is set once the number is in force.
+In the Lease, `holderIdentity` is the count, and `acquireTime` is the creation time of the pod that wrote it.
+`renewTime` is set once the wait is over and the count applies.
 """
 
 import asyncio
@@ -32,7 +33,10 @@ _UNSAID = datetime.min.replace(tzinfo=UTC)
 
 
 class Agreement:
-    """One replica's view of the agreed number of schedulers. `count` is the number in force."""
+    """Reads and writes the Lease in which sharded scheduler replicas agree on their number.
+
+    `count` is the number of replicas by which this replica divides the cluster.
+    """
 
     def __init__(self, client: Client, settings: LeaseSettings, member: Member) -> None:
         self.count = member.count
@@ -55,16 +59,17 @@ class Agreement:
             log.warning("this is scheduler %d of %d: no node belongs to it", self._member.ordinal, self.count)
 
     async def stands(self) -> bool:
-        """Return whether the Lease still has the number in `count`. A deleted or unreadable Lease is rewritten. Raises
-        `ApiError`.
+        """Return whether the agreed number of schedulers, as stored in the Lease, still equals `count`.
+
+        If the Lease is deleted or unreadable, write `count` to it and return True. Raises `ApiError`.
         """
         raw = await self._read()
         if raw is None:  # the Lease was deleted, but the number still holds for the running replicas
-            await self._say({}, self.count, in_force=True)
+            await self._write_count({}, self.count, in_force=True)
             return True
         said, _ = _number(raw)
         if not said:  # an edit has made the Lease unreadable
-            await self._say(raw, self.count, in_force=True)
+            await self._write_count(raw, self.count, in_force=True)
             return True
         if said != self.count:
             log.error("the number of schedulers is %d now, not %d: the cluster is divided again", said, self.count)
@@ -82,12 +87,12 @@ class Agreement:
     async def _settle(self, raw: dict[str, Any] | None) -> bool:
         said, since = _number(raw or {})
         if self._born is None:
-            self._born = await self._birth()
+            self._born = await self._pod_creation_time()
         if said != self._member.count and self._born > since:
             log.info(
                 "the number of schedulers is to be %d; it applies once no replica uses the old one", self._member.count
             )
-            raw = await self._say(raw or {}, self._member.count, in_force=False)
+            raw = await self._write_count(raw or {}, self._member.count, in_force=False)
             said = self._member.count
         assert raw is not None
         self.count = said
@@ -99,7 +104,7 @@ class Agreement:
             self._record, self._seen_at = record, now
         if now < self._seen_at + self._settings.duration_s:
             return False
-        await self._say(raw, said, in_force=True)
+        await self._write_count(raw, said, in_force=True)
         return True
 
     async def _read(self) -> dict[str, Any] | None:
@@ -111,9 +116,11 @@ class Agreement:
             return None
         return raw
 
-    async def _say(self, raw: dict[str, Any], count: int, *, in_force: bool) -> dict[str, Any]:
-        """Write the number of schedulers to the Lease. Raises `ApiError` for a conflict if another replica has written
-        since `raw` was read.
+    async def _write_count(self, raw: dict[str, Any], count: int, *, in_force: bool) -> dict[str, Any]:
+        """Write `count` to the Lease as the number of schedulers, and return the updated Lease.
+
+        `raw` is the Lease as last read, or empty to create it. With `in_force`, the number is marked as applying from
+        now on. Raises `ApiError` with a conflict if another replica has written since `raw` was read.
         """
         assert self._born is not None
         resource, before = KINDS[Lease], raw.get("spec") or {}
@@ -133,7 +140,7 @@ class Agreement:
         written: dict[str, Any] = msgspec.json.decode(answer)
         return written
 
-    async def _birth(self) -> datetime:
+    async def _pod_creation_time(self) -> datetime:
         """Return the creation time of this replica's pod, or the current time if the pod cannot be read, as outside a
         cluster.
         """

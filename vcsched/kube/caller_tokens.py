@@ -1,9 +1,9 @@
-"""Tokens that tell vcsched who is calling, and that the API server does not accept as a login.
+"""Tokens with which a user proves their identity to vcsched, without handing over a credential for the API server.
 
 The API server issues tokens only for ServiceAccounts. So a user requests a token for the ServiceAccount `ACCOUNT`,
-which has no rights. The user writes their own identity into the token's audiences. The chart's admission policy refuses
-a request that names anybody else. The scheduler then asks RBAC about that identity, exactly as it would about the owner
-of a login token.
+which has no rights, and writes their own identity into the token's audiences. The chart's admission policy refuses a
+token request that names anybody but the requester. The scheduler can therefore trust the identity in the audiences, and
+checks that user's RBAC permissions.
 """
 
 import base64
@@ -13,10 +13,13 @@ from typing import Any
 import msgspec
 
 ACCOUNT = "vcsched-caller"
-"""The ServiceAccount in the scheduler's namespace, where only administrators can run a pod that mounts its token."""
+"""The ServiceAccount for which users request their caller tokens.
+
+It is in the scheduler's namespace, so that only administrators can run a pod that mounts a token of this account.
+"""
 AUDIENCE = "vcsched"
 LIFETIME_S = 600
-"""The shortest lifetime that the API server grants."""
+"""The lifetime of a caller token. It is the shortest that the API server grants."""
 
 User = Mapping[str, Any]
 """The API's UserInfo: `username`, `uid`, `groups` and `extra`."""
@@ -52,7 +55,10 @@ def is_for_vcsched(token: str) -> bool:
 
 
 def token_request(namespace: str, user: User) -> tuple[str, dict[str, Any]]:
-    """Return the path and the body of the request for a token that names a user."""
+    """Return the API path and the body of a TokenRequest for a token whose audiences identify `user`.
+
+    `namespace` is the scheduler's namespace.
+    """
     fields = [f"user:{user.get('username', '')}", f"uid:{user.get('uid', '')}"]
     fields += [f"group:{group}" for group in user.get("groups") or ()]
     fields += [f"extra:{key}={value}" for key, values in (user.get("extra") or {}).items() for value in values or ()]

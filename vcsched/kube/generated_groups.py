@@ -1,10 +1,13 @@
-"""The name of a PodGroup that a PodGroup controller generates, ours or Volcano's."""
+"""The names, `podgroup-<uid>`, of the PodGroups that vcsched's or Volcano's PodGroup controller creates for pods."""
 
 from vcsched.kube.objects import ObjectMeta
 
 _PREFIX = "podgroup-"
 SCALED_OWNERS = ("ReplicaSet", "StatefulSet")
-"""The kinds of owners whose PodGroup the controller updates for each new pod. It annotates the pod after the update."""
+"""The kinds of owners whose generated PodGroup the PodGroup controller updates whenever a new pod appears.
+
+The controller annotates the new pod with the PodGroup's name only after that update.
+"""
 
 
 def generated_name(uid: str) -> str:

@@ -1,9 +1,11 @@
-"""The I/O side: all communication with the API server, on one asyncio loop in a separate thread.
+"""The *I/O side* of the scheduler: all communication with the API server, on one asyncio loop in a separate thread.
 
-The session thread owns the cluster state and never waits for a socket; this thread owns the sockets and has no access
-to the cluster state. They exchange the values of `link` (docs/design.md#processes). In the daemon all of it runs in a
-process of its own (`process`). The methods here are called from outside the loop, in the order of spec 02 §2: start,
-queues, election, follow, and stop.
+The session thread owns the cluster state and never waits for a socket. The I/O thread owns the sockets and has no
+access to the cluster state. The two exchange the messages in `link` (docs/design.md#processes). In the daemon, the I/O
+thread runs in a process of its own (see `process`).
+
+The public methods of `IO` are called from outside the loop, in this order (spec 02 §2): `start`, `ensure_queue`,
+`elect`, `follow`, `stop`.
 """
 
 import asyncio
@@ -47,14 +49,14 @@ _DELIVERY_S = 1.0  # how long the last results may take to reach the session sid
 
 
 class IO:
-    """The I/O side of the scheduler: runs watches, writes and leader election on its own event loop.
+    """Runs the scheduler's watches, writes and leader election on an event loop of its own.
 
-    The constructor reads the credentials and may raise `LoginError`. Some of its arguments:
+    The constructor reads the credentials and may raise `LoginError`. Its arguments:
 
-    - `own_names`: scheduler names. A pod reaches the session thread only if it is bound or names one of these
-      schedulers.
+    - `settings`: includes `own_names`, the scheduler names to serve. Pods of other schedulers reach the session thread
+      only once they are bound or nominated to a node.
     - `on_lost()`: called on the loop when the lease is lost, after all API requests have been blocked.
-    - `alive`: passed to the `Election`.
+    - `alive()`: awaited before each renewal of the lease. It returns once the daemon has answered a ping.
 
     Methods that may wait long take `stopped`, an event that ends the wait.
     """
@@ -114,9 +116,10 @@ class IO:
         return self._wait(queues.ensure_queue(self._client, name, reclaimable), stopped)
 
     def missing_rights(self, kinds: Iterable[type[Object]]) -> list[str]:
-        """Return the RBAC permissions that the scheduler lacks, as texts for the log.
+        """Return the RBAC permissions that the scheduler needs for these kinds and lacks, as texts for the log.
 
-        If another permission can replace a missing one, also tell the writer to use the alternative request.
+        A permission with a permitted alternative, such as `update` for `patch`, is not returned. The writer is told to
+        use the alternative.
         """
         gaps = self.call(probe.review(self._client, kinds))
         for right in gaps.avoidable:
@@ -124,7 +127,7 @@ class IO:
         return gaps.missing
 
     def unwatchable(self, kinds: Iterable[type[Object]]) -> list[str]:
-        """Try a watch of each kind; returns a text for each that fails."""
+        """Try to watch each kind, and return an error message for each kind that cannot be watched."""
         return self.call(probe.unwatchable(self._client, kinds))
 
     def read(self, path: str, timeout_s: float) -> bytes:
@@ -132,8 +135,10 @@ class IO:
         return self.call(self._client.get(path, timeout_s=timeout_s))
 
     def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
-        """Return the namespaces among `namespaces` in which a token's owner may list PodGroups, or None if the owner
-        may do so cluster-wide. Raises `ApiError`.
+        """Return the namespaces among `namespaces` in which the owner of `token` may list PodGroups.
+
+        Return None if the owner may list them cluster-wide. For `caller_namespace`, see `reviews.listable`. Raises
+        `ApiError`.
         """
         return self.call(reviews.listable(self._client, token, namespaces, caller_namespace))
 
@@ -178,11 +183,13 @@ class IO:
         return self._client.tally.figures
 
     def shut_fence(self, why: str = "fenced") -> None:
-        """Block all further requests. May be called from any thread; takes effect before it returns."""
+        """Block all further API requests, with `why` as their error. Any thread may call this, and it takes effect at
+        once.
+        """
         self.fence.shut(why)
 
     def stop(self, drain_timeout_s: float = 10.0) -> bool:
-        """Finish all writes, release the lease and end the thread; False if writes had to be abandoned."""
+        """Finish all writes, release the lease and end the I/O thread. Return False if writes had to be abandoned."""
         if not self._thread.is_alive():
             return True
         try:

@@ -65,7 +65,7 @@ class Election:
         return self._leading
 
     def event(self, what: str) -> Event:
-        """Return the Event "<identity> <what>" on the Lease."""
+        """Return a Kubernetes Event about the Lease, with this replica's identity followed by `what` as its message."""
         settings = self._settings
         uid = (self._raw.get("metadata") or {}).get("uid") or ""
         about = Reference("Lease", settings.namespace, settings.name, uid, KINDS[Lease].api_version)
@@ -140,7 +140,10 @@ class Election:
         await self._client.put(self._path, body, timeout_s=5.0, via=self._client.election)
 
     async def _try(self, at_most_s: float = 0.0) -> bool:
-        """Try once to acquire or renew the Lease; False on any failure."""
+        """Try once to acquire or renew the Lease, and return whether this replica now holds it.
+
+        The attempt times out after the renew deadline, or after `at_most_s` if that is shorter and not 0.
+        """
         began = time.monotonic()
         deadline_s = self._settings.renew_deadline_s
         timeout_s = max(0.05, min(at_most_s or deadline_s, deadline_s))

@@ -1,11 +1,15 @@
-"""The link: the only connection between the I/O side and the session thread. It transfers plain values.
+"""The link, and the messages that it carries between the session thread and the I/O side, which talks to the API
+server.
 
-The session thread owns the cache; the I/O side owns sockets. They share no object that changes after it was sent,
-only decoded API objects, numbers and texts. So the I/O side can run in a separate process (`process`) without changes
-to other modules (docs/design.md#processes).
+The session thread owns the cluster state, and the I/O side owns the sockets. They exchange only decoded API objects,
+numbers and texts, and nothing is changed after it was sent. This lets the I/O side run in a separate process (see
+`process` and docs/design.md#processes).
 
-Inbound (`Inbound`) are API events, write results and questions; outbound (`Outbound`) are numbered writes
-and unnumbered events. `drain` and `send` never block.
+- `Inbound` messages go to the session thread: watch events, results of writes, and questions.
+- `Outbound` messages go to the I/O side: writes and Kubernetes Events. Each write has a number, `no`, and its result
+  comes back as a `Wrote` with the same number.
+
+`drain` and `send` never block.
 """
 
 import threading
@@ -36,7 +40,7 @@ class Deleted(msgspec.Struct, gc=False):
 
 
 class Unreadable(msgspec.Struct, gc=False):
-    """The API server sent an object that cannot be read; `reason` names object, field and value."""
+    """The API server sent an object that cannot be decoded. `reason` names the field and its value."""
 
     kind: type
     key: str
@@ -60,13 +64,13 @@ class Unwatched(msgspec.Struct, gc=False):
 
 
 class Wrote(msgspec.Struct, gc=False):
-    """The result of a write.
+    """The result of a write to the API server.
 
-    - `no`: the number of the write.
+    - `no`: the number that the sender gave the write.
     - `status`: the HTTP status, or 0 without a response.
     - `obj`: the object in a 2xx response.
-    - `seconds`: the time from the first try to the end.
-    - `ended`: the unix time of the end, or 0 if the write was never tried.
+    - `seconds`: the time from the first attempt until the write succeeded or was given up.
+    - `ended`: the unix time at which the write succeeded or was given up, or 0 if it was never attempted.
     """
 
     no: int
@@ -79,7 +83,9 @@ class Wrote(msgspec.Struct, gc=False):
 
 
 class Question(msgspec.Struct, gc=False):
-    """A question about the cluster state (dump, explain, …), answered between sessions through `reply`."""
+    """A request to the scheduler's HTTP API, such as `explain`. The session thread answers it between sessions by
+    calling `reply`.
+    """
 
     name: str
     args: dict[str, Any]
@@ -158,7 +164,7 @@ class Reference(msgspec.Struct, frozen=True, gc=False):
 
 
 class Condition(msgspec.Struct, frozen=True, gc=False):
-    """A pod condition to set; the writer keeps the transition time while `status` stays the same."""
+    """A condition to set on a pod or a Kubernetes PodGroup. Its `lastTransitionTime` changes only if `status` does."""
 
     type: str
     status: str
@@ -182,12 +188,13 @@ class Bind(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class Evict(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Evict a pod: write its conditions, record an Event, then DELETE the pod with its UID as a precondition.
+    """Evict a pod: set `conditions` on it, DELETE it with its UID as a precondition, and record an Event with
+    `message`.
 
     NotFound counts as success.
 
-    - `lost_node`: the name of an unreachable node. If that node is still not ready, the pod is deleted without waiting
-      for the kubelet.
+    - `lost_node`: the name of the pod's unreachable node, for a force deletion. The pod is deleted without waiting for
+      the kubelet, but the write fails if the node is ready again.
     - `grace_s`: replaces the pod's grace period.
     """
 
@@ -202,7 +209,10 @@ class Evict(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class PodStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set pod conditions and the nominated node (None: leave, "": clear)."""
+    """Set conditions and the nominated node of a pod.
+
+    If `nominated` is None, the nominated node stays as it is. An empty string clears it.
+    """
 
     no: int
     namespace: str
@@ -213,10 +223,10 @@ class PodStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class PodGroupStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set the status of a PodGroup, vcsched's own annotations and, if given, the queue. Other fields stay unchanged.
+    """Set the status of a Volcano PodGroup and, if given, annotations and `spec.queue`. Other fields stay unchanged.
 
-    `said` has the types of the conditions that have changed. The unchanged conditions are included too, because a patch
-    replaces the whole list.
+    `status` has all conditions, because a patch replaces the whole list. `said` has the types of the conditions that
+    the scheduler has changed. After a conflict, only conditions of those types are written into the current PodGroup.
     """
 
     no: int
@@ -231,7 +241,7 @@ class PodGroupStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type
 
 
 class GroupConditions(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set conditions of a PodGroup of `scheduling.k8s.io`; those of other types stay."""
+    """Set conditions of a Kubernetes PodGroup (`scheduling.k8s.io`). Conditions of other types are left unchanged."""
 
     no: int
     namespace: str
@@ -275,9 +285,11 @@ class ReserveClaim(msgspec.Struct, gc=False, tag=True, tag_field="message_type")
 
     - `pods`: the name and uid of each pod.
     - `allocation`: if given, it is written to the claim too.
-    - `requests`: if given, the claim is first created with these requests. Such a claim covers the extended resources
-      of a single pod.
-    - `mappings`: entries (container, resource, request) that are written to the status of that single pod.
+
+    The last two fields are set only for a pod that requests DRA devices as extended resources, and so has no claim yet:
+
+    - `requests`: the device requests with which the claim is created first.
+    - `mappings`: entries (container, resource, request) that are written to the pod's status.
     """
 
     no: int
@@ -291,8 +303,10 @@ class ReserveClaim(msgspec.Struct, gc=False, tag=True, tag_field="message_type")
 
 
 class ReleaseClaim(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Deallocate a ResourceClaim that is reserved for exactly these `pods` (name, uid), unless one of the pods has a
-    node.
+    """Deallocate a ResourceClaim.
+
+    `pods` has the name and uid of each pod for which the claim is reserved. The write fails if the claim's consumers
+    are not exactly these pods, or if one of the pods is bound.
     """
 
     no: int
@@ -312,10 +326,10 @@ class RemoveGate(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class SwapIntents(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set a node's annotation of bind intents to `value`. A bind intent is a shard's announcement that it will bind a
-    pod.
+    """Compare and swap a node's annotation of bind intents: set it to `value` if it still equals `expected`.
 
-    The write fails with status 409 unless the annotation still equals `expected`.
+    Otherwise the write fails with status 409. A bind intent tells the schedulers of other NodeShards that a pod is
+    about to be bound to the node.
     """
 
     no: int
@@ -327,11 +341,12 @@ class SwapIntents(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class LockNode(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Lock a node for a device plugin, by setting the node's annotation `key` to `value`.
+    """Take or release the lock that a device plugin expects on a node during a bind. The lock is the annotation `key`.
 
-    `value` is `time` or `time,namespace,name`. The write fails with status 409 if another lock exists that is at most
-    five minutes older than `value`. With `releases`, the write unlocks the node instead: the annotation is removed if
-    it still equals `value`.
+    `value` is the annotation's value: `time` or `time,namespace,name`. Taking the lock fails with status 409 if the
+    node has another lock that has not expired. A lock expires five minutes after its time.
+
+    With `releases`, the annotation is removed if it still equals `value`.
     """
 
     no: int
@@ -353,7 +368,7 @@ class SetStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class ReadConfigMap(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Read a ConfigMap. The result has the object, or none if it does not exist."""
+    """Read a ConfigMap. The resulting `Wrote` has the ConfigMap in `obj`, or None if it does not exist."""
 
     no: int
     namespace: str
@@ -416,8 +431,9 @@ Outbound = Write | Event
 
 
 class Link:
-    """The connection between the session thread and the I/O side: one message queue in each direction. The I/O side
-    sets `on_send`, which is called after each `send`.
+    """Carries messages between the session thread and the I/O side, which talks to the API server.
+
+    There is one queue for each direction. The I/O side sets `on_send`, which is called after each `send`.
     """
 
     def __init__(self) -> None:
@@ -434,31 +450,34 @@ class Link:
         return _taken(self._in)
 
     def send(self, messages: Iterable[Outbound]) -> None:
-        """Hand writes to the I/O side."""
+        """Queue writes and Events to be sent to the API server. Never blocks."""
         self._out.extend(messages)
         if self.on_send is not None:
             self.on_send()
 
     def wait(self, timeout_s: float) -> bool:
-        """Sleep until something arrives or the time is over; True if something did."""
+        """Sleep until an inbound message arrives or `timeout_s` has passed. Return whether a message has arrived."""
         return self._arrived.wait(timeout_s)
 
     # -- I/O side
 
     def put(self, message: Inbound) -> None:
-        """Hand one event, result or question to the session side."""
+        """Pass a watch event, the result of a write or a question to the session thread."""
         self._in.append(message)
         if not self._arrived.is_set():  # setting it takes a lock and switches to the waiting thread
             self._arrived.set()
 
     async def room(self) -> None:
-        """Wait until the session side has caught up enough for a long list to continue. This in-process link never
-        waits.
+        """Wait until the session thread has read enough inbound messages, so that a large list does not pile up in
+        memory.
+
+        Only a link between processes waits. This base class returns at once.
         """
 
     async def delivered(self, timeout_s: float) -> None:
-        """Wait up to `timeout_s` until all inbound messages have reached the session side. This in-process link never
-        waits.
+        """Wait up to `timeout_s` until all inbound messages have been sent to the session thread.
+
+        Only a link between processes waits. This base class returns at once.
         """
 
     def take(self) -> list[Outbound]:
@@ -467,7 +486,7 @@ class Link:
 
 
 def _taken[M](queue: deque[M]) -> list[M]:
-    """Empty a queue that other threads fill."""
+    """Remove and return all items of a queue. Other threads may append to the queue meanwhile."""
     taken: list[M] = []
     pop = queue.popleft
     try:

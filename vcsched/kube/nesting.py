@@ -1,6 +1,6 @@
-"""Reads JSON that is nested more deeply than Python can decode, or has invalid Unicode or null fields.
+"""Decodes JSON that is nested too deeply for Python, or has invalid Unicode or null fields.
 
-The API server stores all that in a field without a schema. One such object must not end the watch of its kind.
+The API server accepts such JSON in any field without a schema. One such object must not break the watch of its kind.
 """
 
 import re

@@ -23,6 +23,8 @@ class Packer:
         return stream.compress(data) + stream.flush()
 
     def unpack(self, packed: bytes) -> tuple[bytes, bytes]:
-        """Decompress the result of `pack` at the start of `packed`. Return the data, and the remaining bytes."""
+        """Decompress one result of `pack` from the start of `packed`. Return the original data, and the bytes that
+        follow.
+        """
         stream = zlib.decompressobj(_WINDOW_BITS, self._sample)
         return stream.decompress(packed), stream.unused_data

@@ -19,8 +19,9 @@ def printable(text: str) -> str:
 
 
 def printable_lines(text: str) -> str:
-    """Return a multi-line text with unsafe characters escaped, keeping its line breaks. Use it only for vcsched's own
-    text.
+    """Escape unsafe characters as `printable` does, but keep line breaks.
+
+    Use it only for vcsched's own text, because untrusted text could forge extra lines.
     """
     return "\n".join(map(printable, text.split("\n")))
 

@@ -116,7 +116,7 @@ async def review(client: Client, kinds: Iterable[type[Object]]) -> Gaps:
 
 
 async def unwatchable(client: Client, kinds: Iterable[type[Object]]) -> list[str]:
-    """List one object of each kind, open a watch and close it again; returns a text for each kind where that fails."""
+    """Try to list and watch each kind, and return an error message for each kind where that fails."""
     failures = []
     for kind in kinds:
         resource = KINDS[kind]

@@ -31,7 +31,9 @@ def fields(data: bytes) -> Iterator[tuple[int, Any]]:
 
 
 def field(number: int, value: bytes | str | int) -> bytes:
-    """Return a field that holds a string, a message or a number that is not negative."""
+    """Return the protobuf encoding of the field `number`. `value` is a string, an encoded message or a non-negative
+    int.
+    """
     if isinstance(value, int):
         return _as_varint(number << 3) + _as_varint(value)
     data = value.encode() if isinstance(value, str) else value

@@ -1,7 +1,7 @@
-"""Which proxy a URL is reached through, by the rules of Go's `http.ProxyFromEnvironment`.
+"""Chooses the proxy for a URL, by the rules of Go's `http.ProxyFromEnvironment`.
 
-libcurl, aiohttp and the WebSocket library each read the environment in their own way, so none of them is allowed
-to: every client asks this module and is given the result.
+libcurl, aiohttp and the WebSocket library would each read the proxy variables differently. So vcsched calls
+`proxy_for`, and passes the result to each library explicitly.
 """
 
 import os

@@ -42,8 +42,8 @@ async def has_foreign_controller(client: Client, name: str) -> bool:
     """Return whether a controller other than vcsched's, such as Volcano's controller manager, has set the state of a
     queue.
 
-    Volcano's field manager names differ between releases. So any field manager counts, except those of vcsched and
-    kubectl.
+    The answer comes from the queue's `managedFields`. Any field manager but vcsched and kubectl counts, because
+    Volcano's name there differs between releases.
     """
     try:
         queue = msgspec.json.decode(await client.get(KINDS[Queue].path("", name)))

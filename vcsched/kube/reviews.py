@@ -20,16 +20,23 @@ TOKENS = "/apis/authentication.k8s.io/v1/tokenreviews"
 ACCESS = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
 UNKNOWN_TOKEN = "UnknownToken"
 AT_ONCE = 8
-"""The most concurrent access reviews for one caller, so that binds do not wait behind a thousand of them."""
+"""The most SubjectAccessReviews that run at once for one caller.
+
+A caller needs one review for each namespace, and a thousand at once would delay binds.
+"""
 
 
 async def listable(
     client: Client, token: str, namespaces: Collection[str], caller_namespace: str = ""
 ) -> list[str] | None:
-    """Return the namespaces among `namespaces` in which a token's owner may list PodGroups, or None if the owner may do
-    so cluster-wide. Raises `ApiError`, with the reason `UNKNOWN_TOKEN` if the token is invalid.
+    """Return the namespaces among `namespaces` in which the owner of `token` may list PodGroups.
 
-    A token of the caller account in `caller_namespace` stands for the user that it names (`caller_tokens`).
+    Return None if the owner may list them cluster-wide.
+
+    `caller_namespace` is the namespace of the ServiceAccount `caller_tokens.ACCOUNT`. For a token of that account, the
+    permissions checked are those of the user who is named in the token.
+
+    Raises `ApiError`, with the reason `UNKNOWN_TOKEN` if the token is invalid.
     """
     user = await _owner(client, token)
     if user is None:
@@ -55,7 +62,10 @@ async def may_scrape(client: Client, token: str) -> bool:
 
 
 async def _owner(client: Client, token: str) -> User | None:
-    """Return the owner of a token for vcsched or for the API server, or None if the token is not valid."""
+    """Return the user who owns a token according to a TokenReview, or None if the token is not valid.
+
+    The token's audience may be vcsched or the API server.
+    """
     audiences = {"audiences": [AUDIENCE]} if caller_tokens.is_for_vcsched(token) else {}
     review = await _review(client, TOKENS, "authentication.k8s.io/v1", "TokenReview", {"token": token, **audiences})
     return review.get("user", {}) if review.get("authenticated") else None

@@ -58,11 +58,10 @@ def tls_context(folder: str) -> ssl.SSLContext:
 
 
 def _context(pem: bytes) -> ssl.SSLContext:
-    """Return a server TLS context for a PEM certificate and key. `ssl` loads keys only from files, so on Linux an
-    in-memory file is used, since a pod may have no writable folder.
-    """
+    """Return a server TLS context for a certificate and key in PEM format."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
+    # `ssl` loads keys only from files, and a pod may have no writable folder. So on Linux the file is in memory.
     is_in_memory = hasattr(os, "memfd_create")
     with open(os.memfd_create("tls"), "wb") if is_in_memory else tempfile.NamedTemporaryFile() as file:
         file.write(pem)
@@ -96,9 +95,8 @@ def _self_signed() -> bytes:
 class Scrapers:
     """Authorizes requests for /metrics by their bearer token. `may_scrape` asks the API server about a token.
 
-    The cache holds the time at which each token was last accepted. A token is reviewed again after `_CACHED_S`. While
-    the API server does not answer, an accepted token stays valid for `_OUTAGE_S`, since metrics matter most during an
-    outage.
+    An accepted token is cached, and reviewed again after `_CACHED_S`. While the API server does not answer, an accepted
+    token stays valid for `_OUTAGE_S`, since metrics matter most during an outage.
     """
 
     def __init__(self, may_scrape: Callable[[str], Awaitable[bool]]) -> None:
@@ -106,7 +104,9 @@ class Scrapers:
         self._accepted: dict[str, float] = {}
 
     async def refusal(self, token: str) -> tuple[str, int] | None:
-        """Return the text and the status that refuse a token, or None if it may read the metrics."""
+        """Return None if a token may read the metrics. Otherwise return the body and the HTTP status of the error
+        response.
+        """
         if not token or not token.isascii():
             return "a bearer token is needed\n", 401
         now = time.monotonic()

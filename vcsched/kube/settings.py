@@ -1,7 +1,7 @@
-"""Settings and statistics of the I/O side, as plain values that are passed between processes.
+"""Settings and statistics of the I/O process, as plain values that can be passed between processes.
 
-This module imports nothing else, so that the daemon's own process, which does not access the API server, need not
-load the HTTP and kubeconfig libraries.
+This module imports nothing from vcsched, so that the daemon can use it without loading the HTTP and kubeconfig
+libraries.
 """
 
 import logging
@@ -20,13 +20,13 @@ PING = -1
 
 @dataclass(frozen=True)
 class Pace:
-    """The page size and the timeouts of a reflector. Times are in seconds.
+    """The page size and the timeouts for listing and watching a kind. Times are in seconds.
 
     - `silence_s`: a watch that is silent for this long counts as dead. API servers send a bookmark every minute.
-    - `absent_s`: the interval between checks for a kind that was never served.
-    - `missed_s`: the longest interval between checks for a kind that was served before.
-    - `gone_s`: how long a formerly served kind must be missing before its objects are dropped. An API server that is
-      starting answers 404 for custom resources for a moment.
+    - `absent_s`: how often to check whether the cluster now serves a kind that it has never served.
+    - `missed_s`: the longest pause between retries for a kind that the cluster has served before.
+    - `gone_s`: how long such a kind must be missing before its objects are dropped. The delay is needed because an API
+      server that is starting answers 404 for custom resources for a moment.
     - `throttled_s`: how long a page or a watch is retried while the server answers 429. After that, the list starts
       over.
     """
@@ -76,7 +76,10 @@ class LeaseSettings:
 
 @dataclass(frozen=True)
 class Member:
-    """One of several schedulers that divide nodes and jobs by a hash: the pod `<base>-<ordinal>`, one of `count`."""
+    """This replica's place among `count` scheduler replicas that divide nodes and jobs by a hash.
+
+    The replica's pod is named `<base>-<ordinal>`.
+    """
 
     base: str
     ordinal: int

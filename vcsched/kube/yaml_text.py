@@ -1,4 +1,4 @@
-"""PyYAML's safe loaders for texts that users write, with a `yaml.YAMLError` for every text that cannot be read."""
+"""Safe YAML loading for text that users write. Any text that cannot be read raises `yaml.YAMLError`."""
 
 from collections.abc import Iterator
 from typing import Any, override
@@ -20,7 +20,7 @@ class _Constructor(yaml.constructor.SafeConstructor):
 
 
 class Loader(_Constructor, yaml.SafeLoader):
-    """The loader in Python, whose errors quote the line."""
+    """PyYAML's pure-Python safe loader. It is slower than `FastLoader`, but its errors quote the faulty line."""
 
 
 class FastLoader(_Constructor, yaml.CSafeLoader):
@@ -28,21 +28,27 @@ class FastLoader(_Constructor, yaml.CSafeLoader):
 
 
 def documents(text: str, most_aliased: int = MOST_ALIASED) -> Iterator[Any]:
-    """Return the documents that are not empty. Nothing is built from a text that `check` refuses."""
+    """Return an iterator over the non-empty documents of a YAML text.
+
+    The text is first passed to `check`, so no values are built from a text that is invalid or too large.
+    """
     check(text, most_aliased)
     return filter(None, yaml.load_all(text, FastLoader))
 
 
 def most_aliased_in_objects(text: str) -> int:
-    """Return how many values the YAML aliases in `text` may expand to.
+    """Return the value of `most_aliased` to use for a YAML file with the objects of a whole cluster.
 
-    The limit suits a file with the objects of a whole cluster, whose pods may share a template.
+    It is higher than the default and grows with the text, because thousands of pods may be aliases of one template.
     """
     return MOST_ALIASED + 100 * len(text)
 
 
 def check(text: str, most_aliased: int = MOST_ALIASED) -> None:
-    """Raise `yaml.YAMLError` for wrong syntax, deep nesting, and aliases that multiply."""
+    """Raise `yaml.YAMLError` if a text has a syntax error, is nested too deeply, or has aliases that expand too far.
+
+    `most_aliased` is the number of values to which all aliases together may expand.
+    """
     sizes: dict[str | None, int] = {}
     opened: list[tuple[str | None, int]] = []
     values = aliased = 0
@@ -62,7 +68,7 @@ def check(text: str, most_aliased: int = MOST_ALIASED) -> None:
 
 
 def sentence(error: Exception) -> str:
-    """Return an error of reading a text as one line, which begins with the line number if that is known."""
+    """Return a one-line message for a YAML error. It begins with the line number if that is known."""
     if isinstance(error, yaml.MarkedYAMLError) and error.problem_mark is not None:
         return f"line {error.problem_mark.line + 1}: not YAML: {error.problem}"
     return " ".join(str(error).split())

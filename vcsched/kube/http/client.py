@@ -1,8 +1,8 @@
-"""The HTTP client: raw bytes in and out, one kind of error; libcurl for requests, aiohttp for watches.
+"""The HTTP client for the API server. It uses libcurl for single requests, and aiohttp for watches.
 
-It handles paths, deadlines, credentials and rate limits. Bodies are passed encoded and answers are returned
-undecoded, so callers decode only what they need. Callers also retry, with one exception: after a 401 the credentials
-are loaded again, and the request is repeated once.
+The client handles timeouts, credentials and rate limits. It takes and returns raw bytes, so that callers can decode
+only what they need. Retries are left to callers, with one exception: after a 401 the credentials are loaded again, and
+the request is repeated once.
 """
 
 import time
@@ -60,10 +60,12 @@ class Client:
         self._headers: dict[tuple[str, str, str], list[str]] = {}
         self.tally = Tally(_host_and_port(login.server))
         self.on_written: Callable[[float], None] = _forget
-        """Called with the response time of each write, without our own waiting time."""
+        """Called after each request other than a GET with its latency in seconds, excluding the wait for the rate
+        limit.
+        """
 
     async def open(self) -> None:
-        """Make the connections; must run on the loop that will send the requests."""
+        """Prepare the client for requests. Call this on the event loop that will send them."""
         self._curl = Curl(self.login, self.fence)
 
     async def close(self) -> None:
@@ -118,7 +120,10 @@ class Client:
         via: Bucket | None = None,
         accept: str = JSON,
     ) -> bytes:
-        """Send one request and return the body of a 2xx answer."""
+        """Send one request and return the body of a 2xx response.
+
+        `via` is the rate limiter to use. By default it is chosen by the API group in `path`.
+        """
         self.fence.check()
         await (via or self._bucket(path)).take()
         for again in (True, False):
@@ -149,13 +154,17 @@ class Client:
     async def lines(
         self, path: str, params: Params, total_s: float, silence_s: float, *, is_log: bool = False
     ) -> AsyncGenerator[list[bytes]]:
-        """Yield the lines of a watch in batches as they arrive, until the server ends the stream. The first batch is
-        empty, and signals that the server has accepted the request.
+        """Open a streaming GET request, such as a watch, and yield its lines in batches until the server ends the
+        stream.
 
-        Raises `ApiError` with status 0 when the stream is cut, stays silent for `silence_s` or lasts longer than
-        `total_s`; 0 is no limit. An unfinished last line is dropped, since the event is sent again after resuming. With
-        `is_log`, an unfinished last line is yielded too. Each update of a progress bar is then yielded as well,
-        prefixed with the timestamp of its line.
+        The first batch is empty, and signals that the server has accepted the request. An unfinished last line is
+        dropped, because a resumed watch sends that event again.
+
+        Set `is_log` for a pod log with timestamps. An unfinished last line is then yielded too. So is each update of a
+        progress bar (text that ends with a carriage return), prefixed with the timestamp of its line.
+
+        Raises `ApiError` with status 0 if the stream is cut, stays silent for `silence_s` or lasts longer than
+        `total_s`. For both limits, 0 means none.
         """
         self.fence.check()
         await self._bucket(path).take()

@@ -1,6 +1,6 @@
-"""The credential of a kubeconfig user: a token, a password or a client certificate, static or from a plugin.
+"""Obtains the credential of a kubeconfig user: a token, a password or a client certificate, static or from a plugin.
 
-Everything here blocks on files and processes, so it never runs on the event loop. Nothing is logged.
+These functions block on files and subprocesses, so do not call them on the event loop. They log nothing.
 """
 
 import base64

@@ -1,16 +1,17 @@
-"""Single requests through libcurl, driven by the event loop.
+"""Sends single HTTP requests through libcurl, driven by the asyncio event loop.
 
 A request takes a third of the CPU time that it takes with aiohttp. Watches still use aiohttp, since they are few and
 long.
 
-While requests are in flight, libcurl is polled. In each polling step, libcurl processes the data that has arrived. The
-first step comes after a millisecond. Later pauses are a tenth of the time since data last arrived. New requests are
-sent in the same pass of the loop. A step reads at most 160 kB of one response; if more is waiting, as with a list, the
-next step follows at once. Callbacks for each socket and timer would take a third longer than polling, and many
-responses are handled in batches anyway.
+While requests are in flight, libcurl is polled. Callbacks for each socket and timer would take a third longer, and many
+responses are handled in batches anyway. Each poll is called a *step*, and processes the data that has arrived:
 
-A handle serves one request at a time and is reused with its connection. In our measurements, an API server accepted a
-tenth more writes per second over HTTP/1.1 than over HTTP/2, for the same client CPU time.
+- A new request is sent in the same pass of the event loop, and the next step comes a millisecond later.
+- While no data arrives, the pause between steps grows. It is about a tenth of the time since data last arrived.
+- A step reads at most 160 kB of one response. If more is waiting, as with a list, the next step follows at once.
+
+A libcurl handle serves one request at a time, and is reused with its connection. Requests use HTTP/1.1: in our
+measurements, an API server accepted a tenth more writes per second than over HTTP/2, for the same client CPU time.
 """
 
 import asyncio
@@ -141,8 +142,9 @@ class Curl:
     # ------------------------------------------------------------------ libcurl and the loop
 
     def _start(self) -> None:
-        """Schedule a libcurl step for a newly added request. All requests added in one pass of the event loop are sent
-        together.
+        """Schedule a poll of libcurl, which sends the newly added request.
+
+        All requests that are added in one pass of the event loop are sent together.
         """
         self._step_soon()
         self._pause_shortly()

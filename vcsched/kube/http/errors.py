@@ -38,9 +38,7 @@ class ApiError(Exception):
 
     @property
     def forbidden_by_role(self) -> bool:
-        """Whether RBAC has refused the request. Admission also answers 403, but with other messages than the
-        authorizer.
-        """
+        """Whether RBAC has refused the request. A 403 from admission control does not count; its message differs."""
         return self.status == 403 and _BY_AUTHORIZER.search(self.message) is not None
 
     @property

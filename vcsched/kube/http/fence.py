@@ -1,8 +1,9 @@
-"""The fence: a check that every API request must pass, so that all requests can be stopped at once.
+"""A switch that stops all requests to the API server at once. It is unrelated to the fences of `submit` pods.
 
-A replica that has lost its lease must not write any more, since another replica may be active. The fence is *shut*,
-that is it blocks requests, after a call of `shut`. It also shuts by itself when the lease was not renewed in time
-(`valid_until`). So a process that was suspended for a minute sends nothing when it continues.
+A replica that has lost its lease must not write any more, since another replica may be active. So every request first
+checks the `Fence`. The fence is *shut*, that is it blocks requests, after a call of `shut`. It also shuts by itself
+when the lease was not renewed in time (`valid_until`). Thus even a process that was frozen for a minute sends nothing
+when it continues.
 """
 
 import math

@@ -76,7 +76,7 @@ class _Context(msgspec.Struct, frozen=True):
 
 
 class Selection(NamedTuple):
-    """The cluster and user of one context. Their paths are absolute."""
+    """A kubeconfig context, resolved to its cluster and user. File paths in `cluster` and `user` are absolute."""
 
     context: str
     cluster: Cluster
@@ -93,10 +93,10 @@ def default_paths() -> str:
 
 
 def select(paths: str, context: str = "") -> Selection:
-    """Read a file, or a list of files as in `KUBECONFIG`, and return a context, by default the current one.
+    """Read a kubeconfig, and return the cluster and user of `context`, or by default of the current context.
 
-    The first file that sets `current-context` or defines a name wins, and missing files are skipped. Raises
-    `LoginError`.
+    `paths` is one file, or a list of files as in `KUBECONFIG`. Missing files are skipped. If several files set
+    `current-context` or define the same name, the first file wins. Raises `LoginError`.
     """
     named = [Path(path).expanduser().absolute() for path in paths.split(os.pathsep) if path]
     files = [(path.parent, _read(path)) for path in named if path.exists()]
@@ -143,7 +143,11 @@ def _read(path: Path) -> dict[str, Any]:
 def _entry[S: (Cluster, User, _Context)](
     files: _Files, noun: str, name: str, kind: type[S], default: S | None = None
 ) -> tuple[Path, S]:
-    """Return the first definition of a context, cluster or user, and the folder of its file."""
+    """Look up a context, cluster or user by name in the kubeconfig files. `noun` says which of the three.
+
+    Return the folder of the first file that defines the name, and the definition. If no file does, use `default`, or
+    raise `LoginError` if there is no default.
+    """
     for folder, file in files:
         entries = file.get(f"{noun}s")
         for entry in entries if isinstance(entries, list) else ():
@@ -158,7 +162,10 @@ def _entry[S: (Cluster, User, _Context)](
 
 
 def _without_nulls(value: Any, depth: int = 2) -> Any:
-    """Drop null fields, as Go does; `kubectl config` writes `env: null`. Base64 data may span several lines."""
+    """Return a kubeconfig entry without its null fields, and without whitespace in its base64 `-data` fields.
+
+    Go accepts both, and `kubectl config` itself writes `env: null`.
+    """
     if not isinstance(value, dict) or not depth:
         return value
     return {
@@ -188,7 +195,9 @@ def _with_absolute_paths(folder: Path, user: User) -> User:
 
 
 def _conflict(cluster: Cluster, user: User) -> str:
-    """Return the first combination of fields that client-go refuses, or ""."""
+    """Return an error message for the first combination of kubeconfig fields that client-go refuses, or "" if there is
+    none.
+    """
     authority = cluster.certificate_authority or cluster.certificate_authority_data
     exclusive = (
         ("certificate-authority", cluster.certificate_authority, "its -data", cluster.certificate_authority_data),

@@ -1,8 +1,8 @@
-"""Login: every setting of the connection to the API server, decided once and used by both HTTP stacks.
+"""Determines the address, credential and TLS settings for the API server, which libcurl and aiohttp both use.
 
-The rules are client-go's. Server, proxy and impersonation are fixed at the start. The credential changes, and so does
-the trusted CA if it comes from a file. `--master` overrides the server of the kubeconfig (spec 02 §1.2). Nothing here
-is logged or dumped, since it holds secrets.
+The rules are client-go's, and `--master` overrides the server of the kubeconfig (spec 02 §1.2). Server, proxy and
+impersonation are fixed at start-up. The credential is refreshed while the process runs, and so is the trusted CA if it
+comes from a file. The settings contain secrets, and are never logged or dumped.
 """
 
 import asyncio
@@ -26,7 +26,7 @@ from vcsched.kube.proxy import proxy_for
 log = logging.getLogger(__name__)
 
 REFRESH_S = 30.0
-"""How often files are read again, and plugins whose credential is about to expire are run."""
+"""The interval at which credential and CA files are read again, and a plugin's credential is checked for expiry."""
 
 RETRY_S = 1.0
 """How long a failure to fetch the credential is remembered, so that waiting requests do not each run the plugin."""
@@ -63,7 +63,10 @@ class Login:
 
     @classmethod
     def load(cls, kubeconfig: str = "", master: str = "", context: str = "") -> Login:
-        """Log in by kubeconfig, by bare URL, or, with neither, as the pod we run in. Raises `LoginError`."""
+        """Return the login from a kubeconfig file, or from the server URL `master` alone.
+
+        If neither is given, use the ServiceAccount of the pod that this process runs in. Raises `LoginError`.
+        """
         try:
             return _login(kubeconfig, master, context)
         except LoginError as error:
@@ -107,9 +110,9 @@ class Login:
         return f"{url.scheme}://{_in_url(self.server_name)}:{url.port or 443}{url.path}"
 
     async def renew(self, stale: Credential) -> None:
-        """Replace the credential `stale`; concurrent calls share one fetch.
+        """Fetch a new credential to replace `stale`, unless a concurrent call has already replaced it.
 
-        Raises `LoginError`, and then the old credential stays in use.
+        Raises `LoginError` if the fetch fails. The old credential then stays in use.
         """
         async with self._renewing:
             if self.credential is not stale:

@@ -1,7 +1,7 @@
-"""Blocking HTTP requests to servers other than the API server: sources of metrics, extenders, and a scheduler.
+"""Blocking HTTP requests to servers other than the API server: metrics sources, extenders and the scheduler's HTTP API.
 
-libcurl limits the time of a whole request, however slowly the answer arrives, and releases the interpreter meanwhile.
-Proxies and the system's authorities are chosen as for the API server. Redirects are not followed.
+libcurl is used because its timeout covers the whole request, however slowly the response arrives, and because it
+releases the GIL. Proxies and the system's CAs are chosen as for the API server. Redirects are not followed.
 """
 
 import threading

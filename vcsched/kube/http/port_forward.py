@@ -63,7 +63,9 @@ def _proxy_options(proxy: str | None) -> dict[str, Any]:
 
 
 class ForwardedSocket:
-    """The methods of a socket that `http.client` calls for one request."""
+    """A stand-in for a socket that sends and receives through a port-forward. It has only the methods that
+    `http.client` needs for one request.
+    """
 
     def __init__(self, connection: websocket.WebSocket) -> None:
         self._connection = connection
@@ -75,7 +77,10 @@ class ForwardedSocket:
         return io.BufferedReader(_Reader(self._connection))
 
     def close(self) -> None:
-        """Do nothing: `http.client` may read the answer afterwards, and `port_forward` ends the connection."""
+        """Do nothing, because `http.client` may still read the response after closing its socket.
+
+        The connection is closed when the `port_forward` block ends.
+        """
 
 
 class _Reader(io.RawIOBase):

@@ -1,4 +1,7 @@
-"""Token bucket for `--kube-api-qps` and `--kube-api-burst`; each client set has its own (spec 02 §1.2)."""
+"""The token bucket behind `--kube-api-qps` and `--kube-api-burst` (spec 02 §1.2).
+
+Volcano's scheduling API, Events, leader election and all other requests each have a bucket of their own.
+"""
 
 import asyncio
 import time

@@ -1,11 +1,11 @@
-"""How requests to the API server ended, and how long they took: counted here, shown by the daemon's metrics."""
+"""Counts the status codes and latencies of requests to the API server, for the daemon's metrics."""
 
 from bisect import bisect_left
 from typing import NamedTuple
 
 BOUNDS_S = (0.005, 0.025, 0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60)
 FAILED = "<error>"
-"""The code of a request that got no answer, as Go's client writes it."""
+"""The status code label of a request that got no response. client-go uses the same value."""
 
 
 class Figures(NamedTuple):

@@ -1,7 +1,10 @@
 """The Kubernetes objects that the scheduler reads, as typed structs with only the fields that it uses.
 
-Decoding a pod this way costs a fifth of decoding it to dicts and a seventieth of the official client's models
-(docs/design.md#watches). `KINDS` tells where each kind lives in the API; `decode` reads one; `key_of` names one.
+Decoding a pod into a struct takes a fifth of the time of decoding it into dicts, and a seventieth of the time that the
+official Python client takes (docs/design.md#watches).
+
+`KINDS` has the API resource of each kind, `decode` reads an object from JSON, and `key_of` returns an object's
+"namespace/name".
 """
 
 from vcsched.kube.objects.affinity import (

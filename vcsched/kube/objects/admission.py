@@ -1,4 +1,4 @@
-"""The objects from which admission completes a new pod."""
+"""LimitRange and RuntimeClass, from which the API server's admission fills in fields of a new pod."""
 
 # ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
 

@@ -1,10 +1,10 @@
-"""The shape all wire structs share, the metadata of objects, and label selectors.
+"""The base classes of all structs that are decoded from the API, object metadata, and label selectors.
 
-A wire struct names only what the scheduler reads; everything else in an object is skipped by the decoder. Structs are
-frozen, because the I/O side and the session side both keep the same struct. The I/O side needs it to tell a real change
-from a heartbeat. Use `msgspec.structs.replace` to get a changed copy.
+A struct declares only the fields that the scheduler reads, and the decoder skips all others. Structs are frozen,
+because the session thread may share one with the watch code, which compares it with the next version to tell a real
+change from a heartbeat. Use `msgspec.structs.replace` to get a changed copy.
 
-Names are the snake_case of the API's names, with two abbreviations: `required` and `preferred` stand for
+Field names are the API's names in snake_case, with two abbreviations: `required` and `preferred` stand for
 `requiredDuringSchedulingIgnoredDuringExecution` and `preferred…`.
 """
 
@@ -24,7 +24,9 @@ PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
 
 
 class Wire(msgspec.Struct, frozen=True, rename="camel", kw_only=True, gc=False):
-    """Base of all wire structs."""
+    """The base class of structs that are decoded from the API server's JSON. They are frozen, and use camelCase in
+    JSON.
+    """
 
 
 def part[S](kind: type[S]) -> S:

@@ -118,8 +118,10 @@ class DeviceTaintRule(Object, frozen=True, kw_only=True):
 
 
 class _Complete(Wire, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The base of structs in a claim's spec, which reject unknown fields. A field of a later Kubernetes version may
-    change the claim's meaning, so `decode` must notice it.
+    """The base class of the structs in a ResourceClaim's spec. Unlike other structs, they reject unknown fields.
+
+    A field from a later Kubernetes version may change what the claim asks for, so it must not be skipped silently.
+    `decode` catches the error, and records the field in `DeviceClaim.unknown_fields`.
     """
 
 

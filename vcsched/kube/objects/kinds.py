@@ -1,6 +1,6 @@
-"""Where each kind lives in the API, how its objects are named, and how they are read.
+"""The API resource of each kind that the scheduler reads, and the functions that decode and name an object.
 
-A kind of a later plugin is added here and nowhere else: its struct, and one line in `KINDS`.
+To add a kind, define its struct and add one line to `KINDS`.
 """
 
 from typing import Any, NamedTuple
@@ -136,10 +136,10 @@ OLDER_VERSIONS: dict[type[Object], tuple[str, ...]] = {DeviceTaintRule: ("v1beta
 
 
 def must_keep_whole(obj: Object) -> bool:
-    """Return whether the I/O side must keep the whole object, because a write may need its last state.
+    """Return whether the watch code must store a whole object, because a write may need the object's last state.
 
-    To save memory, only a fingerprint is kept of bound pods, of completed PodGroups, and of kinds that can be as
-    numerous as pods, such as volumes and claims.
+    Otherwise only a hash is stored, to save memory. That applies to bound pods, completed PodGroups, vcjobs, and kinds
+    that can be as numerous as pods, such as volumes and claims.
     """
     if isinstance(obj, Pod):
         return not obj.spec.node_name
@@ -167,10 +167,11 @@ def key_of(obj: Object) -> str:
 
 
 def decode[O: Object](kind: type[O], raw: bytes | bytearray | memoryview | msgspec.Raw) -> O:
-    """Read one object. Raises `msgspec.DecodeError` (also `ValidationError`), which names the field.
+    """Decode the JSON of an API object into the struct `kind`.
 
-    A null in a field that is not nullable counts as absent, as in Kubernetes' own clients. Such an object is decoded a
-    second time on a slower path, and so is a claim with unknown fields.
+    A null in a field that is not nullable counts as absent, as in Kubernetes' own clients. Objects with such nulls, and
+    ResourceClaims with unknown fields, take a slower path. Raises `msgspec.DecodeError` or its subclass
+    `ValidationError`, whose message names the field.
     """
     try:
         return _DECODERS[kind].decode(raw)  # type: ignore[no-any-return]

@@ -1,4 +1,7 @@
-"""Numatopology: what the agent on a node says about its CPUs (spec 07 §1.2, 12). Its name is that of the node."""
+"""Volcano's Numatopology object, in which a node's agent reports the node's CPUs (spec 07 §1.2, 12).
+
+The object has the same name as its node.
+"""
 
 # ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
 
@@ -35,7 +38,7 @@ class ContainerAllocation(Wire, frozen=True, kw_only=True):
 
 
 class PodAllocation(Wire, frozen=True, kw_only=True):
-    """A pod that the kubelet has given its CPUs to."""
+    """A pod to which the kubelet has assigned CPUs, with the assignment of each container."""
 
     uid: str = ""
     name: str = ""

@@ -1,4 +1,7 @@
-"""Quotas, disruption budgets, the workloads whose selectors spread pods by default, and the leader lease."""
+"""The remaining API objects: quotas, disruption budgets, vcjobs, Leases and ConfigMaps.
+
+Services and pod controllers are here too, because the default topology spread constraints use their selectors.
+"""
 
 # ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
 

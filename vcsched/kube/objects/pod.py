@@ -171,7 +171,9 @@ class PodResourceClaimStatus(Wire, frozen=True, kw_only=True):
 
 
 class ExtraResources(Wire, frozen=True, kw_only=True):
-    """What DRA devices take of a node's cpu and memory. The entry without a container has the pod's total."""
+    """The cpu and memory of the node that a pod's DRA devices use. The entry without `container_name` is the pod's
+    total.
+    """
 
     container_name: str = ""
     requests: Quantities = {}

@@ -20,8 +20,9 @@ class NetworkTopology(Wire, frozen=True, kw_only=True):
 
 
 class SubGroupPolicy(Wire, frozen=True, kw_only=True):
-    """A rule that divides a PodGroup's pods into sub-groups. `sub_group_size` is null if unset, although the CRD
-    defaults it to 1.
+    """A rule that divides a PodGroup's pods into sub-groups.
+
+    `sub_group_size` is None if the field is absent. The CRD normally fills in 1.
     """
 
     name: str = ""

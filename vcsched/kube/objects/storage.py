@@ -1,4 +1,4 @@
-"""Claims, volumes and what is known of their storage.
+"""PersistentVolumeClaims, PersistentVolumes, StorageClasses and the CSI objects, as far as the scheduler reads them.
 
 A large cluster has as many claims and volumes as pods. To save memory, their metadata has only the fields that the
 scheduler uses. Annotations are fields of a struct rather than a dictionary.
@@ -19,7 +19,7 @@ class Amount(Wire, frozen=True, kw_only=True):
 
 
 class Controller(Wire, frozen=True, kw_only=True):
-    """An owner reference, as far as it says who controls the object."""
+    """An owner reference, reduced to the owner's uid and the `controller` flag."""
 
     uid: str = ""
     controller: bool = False

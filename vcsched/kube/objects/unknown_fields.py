@@ -1,7 +1,7 @@
 """Decodes a ResourceClaim that has fields of a later Kubernetes version, and records the paths of those unknown fields.
 
-Such a claim must not be allocated as if the fields were absent. The claim cannot be dropped either: another scheduler
-may have allocated it, so that its devices are in use.
+The paths let the scheduler refuse to allocate a claim that it does not fully understand. The claim must still be
+decoded, because another scheduler may have allocated it, and its devices would then be in use.
 """
 
 from collections.abc import Iterator

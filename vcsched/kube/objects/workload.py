@@ -1,8 +1,8 @@
 """`Workload`, the common form of all objects from which a gang is derived (spec 10).
 
-Those objects are owners of pods, and pod groups of APIs other than Volcano's. No API serves `Workload` itself:
-`kube.workloads` builds it from objects of many kinds. So the session thread keeps only a few numbers per object, plus
-the templates of pods that an operator creates later.
+Those objects are owners of pods, such as Jobs, and pod groups of APIs other than Volcano's. No API serves `Workload`
+itself: `kube.workloads` builds it from objects of many kinds. A `Workload` is much smaller than its object. It has only
+a few numbers, plus the templates of pods that an operator creates later.
 """
 
 from vcsched.kube.objects.base import Object, Quantities, Wire
@@ -10,9 +10,9 @@ from vcsched.kube.objects.pod import PodCondition
 
 
 class TemplateTraits(Wire, frozen=True, kw_only=True):
-    """The fields of a pod template that the API server's admission may add to.
+    """The properties of a pod template that are compared with a real pod, to find what admission has added to the pod.
 
-    Comparing these fields with a real pod shows what was added.
+    Sidecars and tolerations are examples of such additions.
     """
 
     containers: tuple[str, ...] = ()  # names, also of init containers
@@ -24,16 +24,18 @@ class TemplateTraits(Wire, frozen=True, kw_only=True):
 class Role(Wire, frozen=True, kw_only=True):
     """One role of a workload: the pods that are created from one template.
 
-    - `is_deferred`: the role gets its pods only when other pods run, or when the roles in `after` have completed.
+    - `minimum`: how many of the role's pods the gang needs.
+    - `is_deferred`: the operator creates the role's pods only when other pods run, or when the roles in `after` have
+      completed.
     - `later`: replaces `minimum` once the role has started.
     - `most_pending`: the operator creates no further pod while this many are pending. 0 means no limit.
     - `replica_size`: the number of pods in one replica, such as one Job of a JobSet or the hosts of one Ray worker.
-    - `exclusive`: a node label, or "". If set, each replica has one domain of that label to itself. The replica's other
-      pods are created only when its first pod has a node.
+    - `exclusive`: a node label such as the rack, or "". If set, each replica has one domain of that label to itself.
+      The operator then creates a replica's other pods only when its first pod has a node.
     - `finished`: the number of pods in completed replicas.
-    - `template`: the pod template as JSON. It is kept only if some of the role's pods are created late.
-    - `flaw`: why the template is missing, for a role that needs one.
-    - `traits`: set for all roles of a gang that starts in stages.
+    - `template`: the pod template as JSON, from which placeholders are made. It is set only if `is_staged`.
+    - `flaw`: why `template` is missing although `is_staged` is true.
+    - `traits`: used to find what admission adds to the role's pods. It is set if any role of the gang `is_staged`.
     """
 
     name: str = ""
@@ -88,17 +90,18 @@ class Summary(Wire, frozen=True, kw_only=True):
 class Workload(Object, frozen=True, kw_only=True):
     """An owner of pods, or a pod group of an API other than Volcano's, reduced to what is needed to derive a gang.
 
-    Only the annotations that a gang inherits are kept. Spec fields that mean the same are translated into annotations.
+    The metadata has only the annotations that a gang inherits. A spec field with the meaning of such an annotation,
+    such as a queue name, is stored as that annotation.
 
-    - `source`: the name of the kind's entry in `kube.workloads.kinds`.
+    - `source`: the object's kind, as a key of `kube.workloads.kinds.BY_NAME`.
     - `minimum`: the number of pods needed to start. For a CompositePodGroup, it counts child groups.
     - `size`: the number of all pods, or 0 if unknown.
-    - `flaw`: why the pods cannot be scheduled.
-    - `note`: what vcsched did not understand in the object.
+    - `flaw`: an error in the object that keeps its pods from being scheduled, or "".
+    - `note`: a warning about fields of the object that vcsched ignores, or "".
     - `deadline`: the unix time at which the workload's controller stops the workload, or 0.
     - `is_stopped`: the workload is suspended, is deleted or has ended, and gets no further pods.
-    - `spare_failures`: how many more evictions the workload survives, if the Job controller or training-operator runs
-      it. None means any number.
+    - `spare_failures`: how many more pods can be evicted before the Job controller or training-operator fails the
+      workload. None means any number.
     """
 
     source: str = ""

@@ -1,1 +1,1 @@
-"""The I/O process: how it is started, and how plain values cross between it and the session thread."""
+"""The I/O process: how the daemon starts and calls it, and how messages pass between it and the session thread."""

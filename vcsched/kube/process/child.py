@@ -1,11 +1,15 @@
-"""The entry point of the I/O process, which serves `kube.io` over two sockets. `launch` starts it, and only `parent`
-calls it.
+"""The entry point of the I/O process, which runs `kube.io.IO` for the daemon.
 
-Calls arrive on the control socket as `(number, method, arguments)`, and are answered with `(number, error, value)`. An
-unsolicited message with the number 0 reports that the lease is lost. Before each renewal of the lease, this process
-sends `PING` and waits for the call `pong`. The call `interrupt` ends calls that are waiting, and has no answer. When
-the daemon ends for any reason, this process blocks all API requests and exits, since the results of further writes
-would be lost.
+`launch` starts the process with two sockets. The data socket carries the link's messages. On the control socket,
+`parent` calls methods:
+
+- A call arrives as `(number, method, arguments)`, and is answered with `(number, error, value)`.
+- The call `interrupt` ends calls that are waiting, and has no answer.
+- This process sends the number `LOST` to report that the lease is lost.
+- Before each renewal of the lease, this process sends the number `PING` and waits for the call `pong`.
+
+When the daemon ends for any reason, this process blocks all API requests and exits, since nobody would receive the
+results of further writes.
 """
 
 import asyncio
@@ -45,7 +49,7 @@ class Server:
         self._pong = asyncio.Event()
 
     def run(self) -> None:
-        """Answer until told to stop, or until the daemon is gone."""
+        """Answer the daemon's calls until the call `stop` arrives or the daemon is gone."""
         with ThreadPoolExecutor(thread_name_prefix="calls") as calls:
             while True:
                 try:
@@ -68,9 +72,9 @@ class Server:
                 calls.submit(self._answer, number, method, arguments)
 
     def _end_with_daemon(self) -> NoReturn:
-        """Ignore further calls, and end this process once the daemon is gone.
+        """Wait until the daemon is gone, and then exit this process. Calls that arrive meanwhile are discarded.
 
-        Without the daemon, nothing else would kill this process if its shutdown got stuck.
+        This runs during shutdown. If the shutdown gets stuck and the daemon dies, nothing else would kill this process.
         """
         with contextlib.suppress(EOFError, OSError):
             while True:
@@ -134,9 +138,10 @@ class Server:
         logging.getLogger().setLevel(level)
 
     def stop(self, drain_timeout_s: float, sent: int) -> bool:
-        """Wait until `sent` messages have arrived from the session side.
+        """Finish the daemon's writes and shut down, as `IO.stop` does. Return False if writes had to be abandoned.
 
-        Then finish the writes in those messages, and stop as `IO.stop` does.
+        `sent` is the total number of messages that the session thread has sent. Some may still be in the socket, so
+        this method first waits for them.
         """
         self._stops = True
         self._interrupted.set()

@@ -1,18 +1,18 @@
-"""Encodes the link's messages as bytes, for an I/O side that runs in a separate process. Each frame holds a batch of
-messages in msgpack.
+"""Encodes the link's messages as bytes, for the socket between the daemon and the I/O process.
 
-    4 bytes length of the body, little endian | 1 byte what it holds | the body
+The bytes are a sequence of frames, in the order of the messages. A frame's body is a batch of messages in msgpack:
 
-A frame holds one of these:
+    4 bytes length of the body, little endian | 1 byte frame type | the body
+
+The frame type says which of these the body holds:
 
 - added or changed objects of one kind;
 - other messages to the session thread;
-- messages to the I/O side.
+- messages to the I/O process.
 
-Frames keep the order of the messages on the link. In a batch, a pod costs 1.4 µs to write and 4 µs to read. JSON from
-the API server costs 9 µs, and pickle 80 µs.
+In a batch, a pod costs 1.4 µs to encode and 4 µs to decode. JSON from the API server costs 9 µs, and pickle 80 µs.
 
-A message to the I/O side may contain arbitrary values from a plugin. A message that cannot be encoded or decoded is
+A message to the I/O process may contain arbitrary values from a plugin. A message that cannot be encoded or decoded is
 reported as a failed write, and the rest of its batch is unaffected.
 """
 
@@ -219,8 +219,10 @@ def _plain(message: Inbound) -> _Plain:
 
 
 def _pack_reply(obj: Any) -> tuple[int, msgspec.Raw]:
-    """Return the kind's code and the encoding of the object in a write's response. An object that cannot be encoded is
-    left out, so that the write's result still arrives.
+    """Encode the object from a write's response. Return the index of its kind in `_KINDS`, and the encoded object.
+
+    The index is -1 if there is no object. An object that cannot be encoded is left out too, so that the write's result
+    still arrives.
     """
     if obj is not None:
         with contextlib.suppress(OverflowError, ValueError):

@@ -1,8 +1,8 @@
-"""The I/O side in a process of its own, as seen from the daemon: the methods of `io.IO`, and a link.
+"""The daemon's handle on the I/O process. It offers the methods of `io.IO`, and the daemon's end of the link.
 
-Two Python threads share one interpreter: during a session, binds would be sent at a fifth of their speed, and the
-heartbeats of 5,000 nodes would slow down the session. In a separate process the I/O side binds at full speed, and
-decodes on another core.
+A thread would not do, because of the GIL: during a session, binds would be sent at a fifth of their speed, and the
+heartbeats of 5,000 nodes would slow down the session. A separate process binds at full speed, and decodes on another
+core.
 """
 
 import contextlib
@@ -30,9 +30,9 @@ _END_S = 15.0  # from the end of the writes to the end of the process
 class IOProcess:
     """The daemon's proxy for the I/O process, with the methods of `io.IO`.
 
-    - `link`: the session side of the link to the I/O process.
-    - `launched`: a process that runs `child.main`. By default one is spawned.
-    - `on_lost(why)`: called once, in a thread of this class, when the lease is lost or the I/O process has ended by
+    - `link`: the session thread's end of the link to the I/O process.
+    - `launched`: an I/O process that is already started. By default a new one is spawned.
+    - `on_lost(why)`: called once, from a background thread, when the lease is lost or the I/O process has ended by
       itself.
     """
 
@@ -76,7 +76,7 @@ class IOProcess:
         return lacking
 
     def unwatchable(self, kinds: Iterable[type[Object]]) -> list[str]:
-        """Try a watch of each kind; returns a text for each that fails."""
+        """Try to watch each kind, and return an error message for each kind that cannot be watched."""
         failures: list[str] = self._ask("unwatchable", tuple(kinds)).result()
         return failures
 
@@ -86,8 +86,10 @@ class IOProcess:
         return body
 
     def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
-        """Return the namespaces among `namespaces` in which a token's owner may list PodGroups, or None if the owner
-        may do so cluster-wide. Raises `ApiError` or TimeoutError.
+        """Return the namespaces among `namespaces` in which the owner of `token` may list PodGroups.
+
+        Return None if the owner may list them cluster-wide. For `caller_namespace`, see `reviews.listable`. Raises
+        `ApiError` or TimeoutError.
         """
         allowed: list[str] | None = self._ask("listable", token, tuple(namespaces), caller_namespace).result(_ANSWER_S)
         return allowed
@@ -164,7 +166,7 @@ class IOProcess:
         return answer
 
     def _notify(self, method: str) -> None:
-        """Make a call that has no answer."""
+        """Call a method of the I/O process that sends no answer."""
         with self._asking, contextlib.suppress(OSError):
             self._control.send((next(self._numbers), method, ()))
 

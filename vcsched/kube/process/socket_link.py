@@ -26,20 +26,20 @@ _AT_ONCE = 32 << 20
 """The most bytes that one `drain` reads. The rest, as at start-up in a large cluster, is left for the next call."""
 
 _MUCH = 64 << 10
-"""The number of bytes in one `drain` from which the socket is assumed to have been full, so that more data follows at
-once.
-"""
+"""If one `drain` has read this many bytes, it assumes that the socket was full, and waits briefly for more data."""
 
 _GO_ON_S, _GAP_MS = 0.05, 2.0
 """After finding a full socket, `drain` keeps reading for at most `_GO_ON_S`, or until nothing arrives for `_GAP_MS`."""
 
 _BACKLOG = 2 << 20
-"""The number of bytes buffered for the session thread at which a list pauses."""
+"""When the I/O process has buffered this many bytes for the session thread, it stops fetching further pages of lists.
+"""
 
 
 class SessionEnd(Link):
-    """The session thread's end of a link between two processes. `sock` is its end of the socket pair. Other threads of
-    this process `put` their questions here.
+    """The session thread's end of the link to the I/O process. `sock` is the daemon's end of the socket pair.
+
+    Other threads of the daemon can `put` messages for the session thread here, such as users' questions.
     """
 
     def __init__(self, sock: socket.socket) -> None:
@@ -109,12 +109,15 @@ class SessionEnd(Link):
             os.write(self._waker, b"!")
 
     def close(self) -> None:
-        """Send no more. What has arrived can still be drained."""
+        """Stop the thread that sends outbound messages. Inbound messages that have arrived can still be drained."""
         self._packed.put(None)
         self._sender.join(5.0)
 
     def _hang_up(self) -> None:
-        """Stop waiting for the socket after the other side has closed it, or every wait would end at once."""
+        """Stop polling the socket, which the I/O process has closed.
+
+        A closed socket always counts as readable, so `wait` would otherwise never sleep.
+        """
         with contextlib.suppress(KeyError):
             self._poll.unregister(self._sock)
 
@@ -162,7 +165,7 @@ class IOEnd(Link, asyncio.Protocol):
         await self._has_room.wait()
 
     async def has_received(self, count: int, timeout_s: float) -> None:
-        """Wait until `count` messages have arrived from the session side, or until `timeout_s` has passed."""
+        """Wait until `count` messages in total have arrived from the session thread, for at most `timeout_s`."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(timeout_s):
                 while self.received < count:

@@ -1,8 +1,8 @@
 """Detects Karpenter and the Cluster Autoscaler, and follows what they report about pending pods.
 
 Karpenter is detected by its NodePools, and the Cluster Autoscaler by its status ConfigMap. Only the ConfigMap in
-`kube-system` counts, because any user could create one elsewhere. Events are watched only for an autoscaler that is
-detected or declared.
+`kube-system` counts, because any user could create one elsewhere. An autoscaler's Events are watched once it is
+detected, or from the start if the setting `node_autoscaling` is "true".
 """
 
 # ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
@@ -81,8 +81,12 @@ class _Event(Object, frozen=True, kw_only=True):
 
 
 class AutoscalerWatches:
-    """Watches the objects and events of node autoscalers, and puts `Autoscalers` and `ScaleUpAnswer` messages on the
-    link. `start` runs a reflector in the background.
+    """Watches the objects and Events of node autoscalers, and passes `Autoscalers` and `ScaleUpAnswer` messages to
+    `put`.
+
+    - `mode`: "false" watches nothing, "auto" detects autoscalers, and "true" also watches the Events of undetected
+      ones.
+    - `start`: runs a reflector in the background.
     """
 
     def __init__(
@@ -213,10 +217,10 @@ def _count(quantity: str) -> int:
 
 
 def _labels_of(pool: _NodePool) -> dict[str, list[str]]:
-    """Return the label values that the nodes of a NodePool can get.
+    """Return the values that each label can have on the nodes of a Karpenter NodePool.
 
-    If the pool does not mention the GPU product label, that label gets an empty list. Karpenter adds no node from such
-    a pool for a pod that selects a GPU type.
+    If the pool does not mention the GPU product label, that label gets an empty list of values. The reason is that
+    Karpenter adds no node from such a pool for a pod that selects a GPU type.
     """
     template = pool.spec.template
     fixed = template.metadata.labels | {KARPENTER_POOL: pool.metadata.name}

@@ -1,14 +1,16 @@
-"""Hides the objects of ended jobs from the *reader*, the code that consumes the watches, until the objects are needed
-again.
+"""Saves memory by hiding the objects of ended jobs from the *reader*: the scheduler's cache, or the history.
 
 A Job that nobody deletes stays in the cluster with its PodGroup and its pods. Some time after the Job's end, the reader
-is told that these objects are deleted. They are then *shelved*: kept here, compressed.
+is told to drop these objects. They are then *shelved*: kept here, compressed.
 
 Shelved objects are *recalled*, that is passed to the reader as new objects, in three cases: the job runs again, another
-object names one of them, or somebody asks about one. The reader always sees all of a job's objects or none.
+object refers to one of them, or a user asks about one. The reader always sees all of a job's objects or none.
 
-Objects are linked by names. A *name* here is the digest of "namespace/name", without the kind. If unrelated objects
-share a name, the only effect is that they are shelved and recalled together. No I/O here.
+An object *links* to its owner, and a pod also to its PodGroup. These links determine which objects form one job. They
+are stored as *names*: the hash of "namespace/name", without the kind. If unrelated objects share a name, the only
+effect is that they are shelved and recalled together.
+
+This module does no I/O.
 """
 
 from collections import OrderedDict
@@ -38,11 +40,16 @@ _ENDS = (status.COMPLETED, status.FAILED, status.CANCELLED)
 
 
 class EndedJobs:
-    """A filter between the link and its consumer (the reader) that shelves the objects of ended jobs, and recalls them
-    when they are needed. `steady` is a monotonic clock in seconds.
+    """Filters watch messages, so that their reader (the scheduler's cache or the history) need not keep ended jobs.
 
-    The lists of different kinds arrive in any order. So until `listed` is called, each ended object is shelved at once,
-    unless the object's uid is in `needed`.
+    The objects of ended jobs are shelved here, and *recalled* when they are needed: passed to the reader again as new
+    objects. Methods identify an object by its *name*, the hash that `name_of` returns.
+
+    During the first lists, pods and owners arrive in any order, so it is not yet known whether a whole job has ended.
+    Until `listed` is called, each ended object is therefore shelved at once.
+
+    - `steady`: a monotonic clock in seconds.
+    - `needed`: the uids of objects that must not be shelved during the first lists.
     """
 
     def __init__(self, steady: Callable[[], float], needed: Container[str] = ()) -> None:
@@ -59,16 +66,18 @@ class EndedJobs:
     # ---------------------------------------------------------------- for the reader
 
     def take(self, messages: Iterable[Inbound]) -> list[Inbound]:
-        """Filter inbound messages: drop the ones about shelved objects, and add an `Upsert` for each object that must
-        be recalled.
+        """Return the messages that the reader should get in place of `messages`.
+
+        Updates of objects that stay shelved are dropped. An `Upsert` is added for each shelved object that is needed
+        again.
         """
         passed: list[Inbound] = []
         for message in messages:
             if type(message) is Upsert and isinstance(message.obj, _KINDS):
-                if not self._goes_on(message.obj) and not self._arrived(message.obj, passed):
+                if not self._is_known_live_pod(message.obj) and not self._arrived(message.obj, passed):
                     continue
             elif type(message) is Wrote and isinstance(message.obj, _KINDS):
-                if not self._goes_on(message.obj) and not self._arrived(message.obj, passed):
+                if not self._is_known_live_pod(message.obj) and not self._arrived(message.obj, passed):
                     message.obj = None
             elif type(message) is Deleted and issubclass(message.kind, _KINDS):
                 if not self._forget(message.uid):
@@ -79,10 +88,9 @@ class EndedJobs:
         return passed
 
     def listed(self) -> list[Inbound]:
-        """Record that the first lists are complete.
+        """Record that the first lists are complete, and return an `Upsert` for each object that was shelved too early.
 
-        Recall and return the objects that were shelved too early: their job has not ended, or their owner is not
-        shelved.
+        An object was shelved too early if its job has not ended, or if its owner is not shelved.
         """
         self._needed = None
         without_owner = [name for name in self._referrers if name not in self._shelved]
@@ -100,7 +108,9 @@ class EndedJobs:
         return shelved
 
     def recall(self, names: Iterable[int]) -> list[Inbound]:
-        """Unshelve the objects that have one of these names or are linked to one, and return an `Upsert` for each."""
+        """Unshelve the whole jobs to which the objects with these `name_of` hashes belong. Return an `Upsert` for each
+        object.
+        """
         recalled = self.copies(names)
         for obj in recalled:
             self._shelved.discard(name_of(obj))
@@ -110,7 +120,10 @@ class EndedJobs:
         return [Upsert(obj) for obj in recalled]
 
     def copies(self, names: Iterable[int]) -> list[Object]:
-        """Return the shelved objects that have one of these names or are linked to one, owners first."""
+        """Return copies of all shelved objects of the jobs to which the objects with these `name_of` hashes belong.
+
+        Owners come first. The objects stay shelved.
+        """
         found, todo, seen = list[Object](), list(names), set[int]()
         while todo:
             if (name := todo.pop()) not in seen:
@@ -122,27 +135,32 @@ class EndedJobs:
         return sorted(found, key=_rank)
 
     def names(self) -> list[int]:
-        """Return the names of all shelved objects."""
+        """Return the `name_of` hashes of all shelved objects."""
         return list(self._shelved)
 
     def outermost(self, name: int) -> list[Object]:
-        """Return copies of the shelved workloads and vcjobs with this name that are not part of another job."""
+        """Return copies of the shelved workloads and vcjobs whose `name_of` hash is `name`, except for parts of another
+        job.
+        """
         return [obj for obj in self._shelved.get(name) if is_outermost(obj)]
 
     # ---------------------------------------------------------------- parts
 
-    def _goes_on(self, obj: Object) -> bool:
-        """Return whether an object is an already known pod that has not ended and depends on no other job. This is the
-        fast path for most events.
+    def _is_known_live_pod(self, obj: Object) -> bool:
+        """Return whether an object is a pod whose update can be passed to the reader without any bookkeeping.
+
+        That is so for a pod that is already tracked, has not ended, and has no `vcsched.io/after`. Most events are of
+        this sort.
         """
         meta = obj.metadata
         is_live_pod = isinstance(obj, Pod) and obj.status.phase not in _POD_ENDS
         return is_live_pod and meta.uid in self._links and AFTER not in meta.annotations
 
     def _arrived(self, obj: Object, passed: list[Inbound]) -> bool:
-        """Record a new version of an object, and return whether the object should be passed to the reader.
+        """Record a new version of an object. Return True to pass it to the reader, or False if it is shelved.
 
-        Shelved objects that the new version needs are appended to `passed`.
+        If the object belongs to a shelved job or depends on one, an `Upsert` for each of that job's objects is appended
+        to `passed`.
         """
         uid, links, has_ended = obj.metadata.uid, _links_of(obj), _has_ended(obj)
         is_new = not self._forget(uid)
@@ -182,7 +200,7 @@ class EndedJobs:
         self._due.move_to_end(uid)
 
     def _forget(self, uid: str) -> bool:
-        """Forget an object that the reader has, and return whether it was known."""
+        """Stop tracking the unshelved object with this uid. Return whether it was tracked."""
         if (links := self._links.pop(uid, None)) is not None:
             for name in links:
                 if left := self._in_use.pop(name) - 1:
@@ -198,8 +216,9 @@ class EndedJobs:
         return True
 
     def _shelve_with_parts(self, owner: Object) -> list[Object]:
-        """Shelve an owner and all objects linked to it, provided that all of them have ended. Return the shelved
-        objects, owners last.
+        """Shelve the whole job of `owner`: its owners, PodGroups and pods. Return the shelved objects, owners last.
+
+        Shelve nothing if one of those objects has not ended or is missing, or if another job still depends on the job.
         """
         found: dict[str, Object] = {}
         names = [name_of(owner)]
@@ -237,7 +256,7 @@ class EndedJobs:
 
 
 def name_of(obj: Object) -> int:
-    """Return the name by which `EndedJobs` knows an object."""
+    """Return the hash of an object's "namespace/name", by which `EndedJobs` identifies the object."""
     return digest(key_of(obj))
 
 
@@ -249,7 +268,8 @@ def is_outermost(obj: Object) -> bool:
 def _has_ended(obj: Object) -> bool:
     """Return whether an object has ended and may be shelved.
 
-    Only two sorts of object qualify: owners whose status reports their end, and the pods and PodGroups of such owners.
+    A workload or vcjob qualifies once its status reports its end. A finished pod or PodGroup qualifies only if its
+    owner is of a kind that reports an end, such as a Job and unlike a ReplicaSet.
     """
     if isinstance(obj, Pod):
         return obj.status.phase in _POD_ENDS and bool(_owner_of(obj))
@@ -274,9 +294,9 @@ def _owner_of(obj: Object) -> str:
 
 
 def _links_of(obj: Object) -> tuple[int, ...]:
-    """Return the name digests of the objects that `obj` is linked to: its owner and, for a pod, its PodGroup.
+    """Return the `name_of` hashes of an object's owner and, for a pod, of its PodGroup.
 
-    A PodGroup that is named after the owner's uid needs no link, because that PodGroup has the same owner.
+    A PodGroup that is named after the owner's uid is left out. It has the same owner as the pod, and is found that way.
     """
     meta, owner = obj.metadata, _owner_of(obj)
     links = (digest(f"{meta.namespace}/{owner}"),) if owner else ()
@@ -287,7 +307,7 @@ def _links_of(obj: Object) -> tuple[int, ...]:
 
 
 def _awaited(obj: Object) -> tuple[int, ...]:
-    """Return the names of the jobs that an object depends on."""
+    """Return the `name_of` hashes of the jobs in an object's annotation `vcsched.io/after`."""
     if text := obj.metadata.annotations.get(AFTER):
         with suppress(FieldError):
             return tuple(digest(f"{obj.metadata.namespace}/{each.name}") for each in dependencies_in(text))

@@ -1,4 +1,4 @@
-"""Which objects are passed to the scheduler; others are dropped on arrival.
+"""Filters that choose which watched objects reach the scheduler, such as only its own pods and bound pods.
 
 A filter is applied to each event. An object that starts to pass counts as added, and one that stops passing as deleted
 (spec 02 §9.1).
@@ -29,10 +29,14 @@ def own_or_bound(scheduler_names: Iterable[str]) -> Callable[[Pod], bool]:
 def own_part(
     scheduler_names: Iterable[str], owns: Callable[[str], bool], request_scheduler: str | None = None
 ) -> Mapping[type[Object], Filter]:
-    """Return the watch filters for one of several schedulers that divide the cluster by a hash.
+    """Return the watch filter for each kind, for one of several scheduler replicas that divide the cluster by a hash.
 
-    The filters keep this scheduler's nodes, all pods on those nodes, and this scheduler's jobs. A job is assigned to a
-    scheduler by the name of its first owner. That name is the same for the pods and the PodGroup of a Job or vcjob.
+    `owns(name)` says whether a node or job belongs to this replica. The filters keep the replica's nodes, all pods on
+    those nodes, and the pods and PodGroups of the replica's jobs. They also keep all pods whose scheduler name is
+    `request_scheduler`, which are the pods that ask an autoscaler for nodes.
+
+    A job is hashed by the name of its first owner, so the pods and the PodGroup of a Job or vcjob go to the same
+    replica.
     """
     own = frozenset(scheduler_names)
 

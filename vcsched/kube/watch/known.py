@@ -1,10 +1,10 @@
-"""The objects of one kind that were sent to the session thread, used to turn lists and watches into changes.
+"""Reduces the lists and watch events of one kind to real changes, by remembering what the session thread already has.
 
 The API server sends many objects repeatedly. Each new list repeats them, heartbeats change only fields that we ignore,
 and a write's result arrives both in the reply and in the watch. Only changes of fields that we read are passed on. The
 newest resourceVersion of each object is kept, so that outdated events are recognised (docs/design.md#watches).
 
-No I/O here; the reflector feeds it.
+This module does no I/O. The reflector passes it what the API server sends.
 """
 
 import struct
@@ -27,13 +27,13 @@ _PACKED = struct.Struct("q16sqq")  # an `_Entry` in half the memory
 
 
 class _Entry[O: Object](msgspec.Struct, gc=False):
-    """The record of one object: what was last sent to the session thread, and the newest resourceVersion seen.
+    """What is remembered about one watched object. `version` is the newest resourceVersion seen.
 
-    `last` is one of these:
+    `last` stands for what was last sent to the session thread. It is one of these:
 
-    - the object;
-    - the reason why the object could not be decoded;
-    - only a fingerprint, if no write needs the object.
+    - the object, if a write may need it;
+    - otherwise a hash of the object (an int);
+    - the reason why the object could not be decoded (a str).
     """
 
     last: O | int | str
@@ -62,18 +62,19 @@ class Known[O: Object]:
         return len(self._entries)
 
     def get(self, key: str) -> O | None:
-        """Return an object as it was last sent to the session thread. Return None if it is unknown or unreadable, or if
-        only its fingerprint is kept.
+        """Return the object with this "namespace/name" as it was last sent to the session thread.
+
+        Return None if the object is unknown or unreadable, or if only a hash of it is stored (see `must_keep_whole`).
         """
         entry = self._entry(key)
         return entry.last if entry and not isinstance(entry.last, int | str) else None
 
     def newest(self, key: str, uid: str, told: str) -> str:
-        """Return the resourceVersion to use as the precondition of a write. `told` is the version on which the
-        scheduler based the write.
+        """Return the resourceVersion to use as the precondition of a write to the object `key`.
 
-        If only fields that the scheduler ignores have changed since `told`, return the newest version. Otherwise return
-        `told`, so that the write conflicts, as it should.
+        `told` is the version that the scheduler saw when it decided on the write. If only fields that the scheduler
+        ignores have changed since then, return the newest version, which avoids a needless conflict. Otherwise return
+        `told`, so that a write based on outdated data does conflict.
         """
         entry = self._entry(key)
         decided = version_of(told)
@@ -102,7 +103,7 @@ class Known[O: Object]:
         return key, obj.metadata.resource_version
 
     def remove(self, raw: msgspec.Raw | bytes) -> str:
-        """Take the last state of a deleted object; returns its resourceVersion."""
+        """Process a DELETED watch event, whose object is `raw`. Return the object's resourceVersion."""
         meta = meta_of(raw)
         key = name_of(meta)
         entry = self._entry(key)
@@ -111,16 +112,17 @@ class Known[O: Object]:
         return meta.resource_version
 
     def only(self, keys: Iterable[str]) -> None:
-        """Report every known object as deleted unless its key is in `keys`, the keys from a complete list."""
+        """Report every known object whose key is not in `keys` as deleted. `keys` come from a complete list."""
         there = set(keys)
         for key in [key for key in self._entries if key not in there]:
             self._drop(key)
 
     def saw(self, obj: O) -> O | None:
-        """Record an object from the response to a write. Return it, or None if it is outdated or unknown.
+        """Record the object from a write's response, so that the watch event for the same version is not passed on.
 
-        The caller passes the object on with the write's result, so nothing is put on the link here. An unknown object
-        was deleted after the response, or has not been seen by the watch yet; the watch will report it.
+        Return `obj` if the caller should pass it to the session thread with the write's result. Return None if a newer
+        version is known, or if the object is unknown. An unknown object has been deleted since the response, or will
+        still be reported by the watch.
         """
         key = key_of(obj)
         entry = self._entry(key)
@@ -131,7 +133,10 @@ class Known[O: Object]:
         return obj
 
     def versions_restart(self) -> None:
-        """Accept lower versions from now on, because the server was restored from a backup."""
+        """Forget the resourceVersions of all objects, so that lower versions are no longer dropped as outdated.
+
+        This is needed when the API server was restored from a backup, or when another API version of the kind is read.
+        """
         for entry in filter(None, map(self._entry, list(self._entries))):
             entry.version = entry.passed = -1
 
@@ -178,7 +183,7 @@ class Known[O: Object]:
             self._put(Deleted(self.kind, key, written_out(entry.uid)))
 
     def _kept(self, obj: O) -> O | int:
-        """Return what to store for an object: the object itself if a write may need it, or else a fingerprint."""
+        """Return what to store for a watched object: the object itself if a write may need it, or else its hash."""
         if must_keep_whole(obj):
             return obj
         read = self._meta(obj.metadata), [getattr(obj, name) for name in self._body]
@@ -200,7 +205,7 @@ class Known[O: Object]:
         return all(getattr(a, name) == getattr(b, name) for name in self._body)
 
     def _refuse(self, key: str, meta: ObjectMeta, raw: msgspec.Raw | bytes, error: msgspec.DecodeError) -> None:
-        """Pass on why an object cannot be read, once per reason."""
+        """Send `Unreadable` for an object that cannot be decoded, unless the same reason was already sent."""
         entry = self._entry(key)
         uid, version = shortened(meta.uid), version_of(meta.resource_version)
         if entry is not None and entry.uid == uid and 0 < version <= entry.version:

@@ -1,8 +1,8 @@
-"""Withholds a new pod from the scheduler until its owner has been passed on.
+"""Withholds a new pod from the scheduler until the scheduler has received the pod's owner.
 
-Watches of different kinds are not ordered. A pod that arrived before its JobSet would be bound without its gang. A Job
-waits for its JobSet in the same way, so all owners of a pod reach the scheduler before the pod. An owner may never
-come, so the wait is bounded.
+Watches of different kinds are not ordered, so a pod can arrive before its JobSet. It would then be bound without its
+gang. A Job is withheld in the same way until its JobSet has arrived, so the whole chain of owners precedes the pod. An
+owner may never arrive, so the wait ends after `WAIT_S`.
 """
 
 import asyncio
@@ -17,11 +17,14 @@ WAIT_S = 5.0
 
 
 class OwnerGate:
-    """Delays new pods and workloads on their way to the link until their owner has been passed on. Use it only on the
-    I/O loop.
+    """Holds back new pods and workloads until their owner has been sent to the session thread, for at most `WAIT_S`.
 
-    `expects(source)` says whether objects of that kind of workload may still arrive. `expects` is also called for the
-    pod groups that pods name, although the cache does its own waiting for groups.
+    Use it only on the I/O loop.
+
+    - `put`: sends a message to the session thread.
+    - `expects(source)`: says whether objects of that workload kind may still arrive. Nothing waits for other kinds. It
+      is also called for the kind of a pod's non-Volcano pod group, only so that this kind gets watched. A pod does not
+      wait here for its group; the cache handles that.
     """
 
     def __init__(self, put: Callable[[Inbound], None], expects: Callable[[str], bool]) -> None:

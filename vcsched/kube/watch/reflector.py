@@ -7,8 +7,9 @@
 - A restarting server may answer anything for a moment, even 404 or "wait an hour". So a kind that was listed before is
   retried at once and then every few seconds, whatever the answer was.
 - After a 429, the same page or watch is requested again, after the pause that the server asks for.
-- While nodes or pods are not watched, the session thread is told so (`Unwatched`), because decisions on stale state
-  would be wrong. Only a complete new list ends that state, since a resumed watch does not say when it has caught up.
+- If the watch of nodes or pods cannot be resumed, the session thread gets `Unwatched`, so that it does not decide on
+  stale state. `Synced` follows only after a complete new list, since a resumed watch does not say when it has caught
+  up.
 
 Spec 02 §8 and W9. The module `known` turns events into changes.
 """
@@ -72,13 +73,15 @@ class _ExpiredError(Exception):
 
 
 class Reflector[O: Object]:
-    """Lists and watches one kind, and puts the changes on the link.
+    """Lists and watches one kind, and passes the changes to `put`.
 
-    - `vital`: no decision could be right without this kind. If listing is forbidden, a vital kind never counts as
-      synced, while any other kind is treated as empty.
-    - `room`: awaited after each page of a long list, so that the session side can catch up.
+    - `keep`: a filter. Objects for which it returns False are not passed on.
+    - `vital`: scheduling must wait for this kind, as it does for nodes and pods. If listing is forbidden, a vital kind
+      never counts as synced, while any other kind is treated as empty.
+    - `room`: awaited after each page of a list, so that the session thread can catch up.
     - `resource`: the API resource, for a kind that has no entry in `KINDS`.
-    - `lag`: why the scheduler's copy of this kind is not complete.
+
+    While the attribute `synced` is false, `lag` says why.
     """
 
     def __init__(
@@ -140,8 +143,10 @@ class Reflector[O: Object]:
                 await self._pause(error)
 
     async def _pause(self, error: ApiError) -> None:
-        """Wait before the next try. For a vital kind or one that was listed before, the first retry is immediate, and
-        later pauses are short.
+        """Wait before retrying a list or watch that has failed with `error`.
+
+        For a `vital` kind, and for a kind that was listed before, the first retry is immediate and later pauses are
+        short.
         """
         self._failures += 1
         if self._listed or self._vital:
@@ -295,7 +300,9 @@ class Reflector[O: Object]:
             self._put(Synced(self.kind))
 
     def _lose(self) -> None:
-        """Tell the session thread that the kind is no longer watched, if it is a vital kind."""
+        """Send `Unwatched` to the session thread if scheduling depends on this kind (`vital`). Do nothing for other
+        kinds.
+        """
         if self._vital and self.synced:
             self.synced = False
             self._put(Unwatched(self.kind, self.lag))
@@ -320,7 +327,9 @@ class Reflector[O: Object]:
         self._sync()
 
     def _say(self, text: str) -> None:
-        """Log a problem once when it appears. An empty text logs that the last problem has ended."""
+        """Log a problem with the watch, unless it equals the last one logged. An empty `text` logs that the problem has
+        ended.
+        """
         if text == self._said:
             return
         if text:

@@ -1,6 +1,6 @@
-"""The ring: which of several schedulers a node or job belongs to, by a hash of its name (spec 02 §9.3).
+"""The consistent hash ring that assigns each node and job to one of several scheduler replicas (spec 02 §9.3).
 
-The points are those of Volcano, so that its replicas and ours divide a cluster in the same way.
+The hash is the same as Volcano's, so that Volcano's replicas and vcsched's divide a cluster in the same way.
 """
 
 from binascii import crc32

@@ -1,15 +1,15 @@
 """Withholds new pods without a PodGroup from the scheduler while a controller is about to create their PodGroup.
 
 Volcano's PodGroup controller takes the gang's minimum from the pod's owner, and Volcano's webhook takes the queue from
-the namespace (spec 08 §1). A pod that is bound earlier would start without its gang, or outside its queue. Without such
-a controller nothing is withheld, and the cache groups the pods itself.
+the namespace (spec 08 §1). A pod that is bound before its PodGroup exists would start without its gang, or outside its
+queue. Without such a controller nothing is withheld, and the cache groups the pods itself.
 
-A pod is passed on as soon as its PodGroup is ready, with the annotation that the controller would write. The pod's bind
-carries that annotation, so vcsched's controller need not patch a pod that starts promptly.
+A pod is passed on as soon as its PodGroup is ready. The annotation that names the PodGroup is added here, without
+waiting for the controller to write it. The pod's bind then stores that annotation, which saves vcsched's controller a
+patch.
 
-A controller is assumed to be running once it has grouped a pod or set the state of a queue. That evidence remains after
-the controller has stopped, so the wait is bounded. If a whole wait passes without any sign of the controller, the
-controller is assumed to be gone.
+A controller is assumed to be running once it has grouped a pod or set the state of a queue. It may have stopped since.
+So if it groups no waiting pod for `WAIT_S`, it is assumed to be gone, and all pods are passed on.
 """
 
 import asyncio
@@ -28,10 +28,10 @@ from vcsched.kube.workloads.references import controller_uid
 log = logging.getLogger(__name__)
 
 WAIT_S = 15.0
-"""How long a pod waits while the controller groups no other pod."""
+"""How long pods wait for a PodGroup controller that groups none of them. The controller then counts as gone."""
 
 LONGEST_WAIT_S = 300.0
-"""How long a pod waits while the controller works through a backlog."""
+"""The longest that a pod waits for its PodGroup while the controller is busy grouping other pods."""
 
 
 class UngroupedPods:
@@ -73,9 +73,10 @@ class UngroupedPods:
         self._put(message)
 
     def put_group(self, message: Inbound) -> None:
-        """Pass on a message about a PodGroup.
+        """Pass on a message about a PodGroup, followed by the pods that were waiting for this PodGroup.
 
-        If the PodGroup's readiness for new pods (`_is_ready`) has changed, process the pods that wait for it again.
+        If the PodGroup is deleted or no longer ready (`_is_ready`), the pods that were assumed to be in it are also
+        processed again.
         """
         self._put_group(message)
         if type(message) is Upsert:
@@ -90,10 +91,11 @@ class UngroupedPods:
                 self.put(Upsert(pod))
 
     def replied(self, pod: Pod) -> Pod:
-        """Return the pod from a write's response as the scheduler should see it.
+        """Return the pod from a write's response, with the PodGroup annotation added if the scheduler has already seen
+        it.
 
-        This class may have added a PodGroup annotation to the pod that the API server does not have yet. In that case,
-        the annotation is added to the response too.
+        This class adds that annotation to pods before the API server has it. Without this method, the response would
+        make the pod appear to have left its PodGroup.
         """
         meta = pod.metadata
         if meta.uid in self._held or not self._forget(meta.uid) or meta.annotations.get(GROUP_NAME):
@@ -120,9 +122,10 @@ class UngroupedPods:
             self._timer = asyncio.get_running_loop().call_later(WAIT_S, self._release)
 
     def _release(self) -> None:
-        """Pass on the pods that have waited long enough.
+        """Pass on the pods that have waited `LONGEST_WAIT_S` for their PodGroup.
 
-        If the controller has shown no activity, pass on all waiting pods.
+        If the PodGroup controller has grouped no pod for `WAIT_S`, assume that it is gone, and pass on all waiting
+        pods.
         """
         self._timer, now = None, time.monotonic()
         if not self._held:
@@ -142,7 +145,8 @@ class UngroupedPods:
 def _is_new(pod: Pod) -> bool:
     """Return whether a pod has no PodScheduled condition.
 
-    No scheduler has decided on such a pod yet, and the pod's PodGroup has not been refused.
+    A scheduler sets that condition when it decides on the pod. vcsched's PodGroup controller sets it if the pod's
+    PodGroup was refused. In both cases, the pod should no longer wait for a PodGroup.
     """
     return all(each.type != POD_SCHEDULED for each in pod.status.conditions)
 
@@ -153,11 +157,13 @@ def _needs_one(pod: Pod) -> bool:
 
 
 def _is_ready(group: ObjectMeta) -> bool:
-    """Return whether a new pod can join a PodGroup at once.
+    """Return whether a new pod can be added to this PodGroup without waiting for the PodGroup controller.
 
-    That is so if the PodGroup is generated, and the controller will not update the PodGroup for the new pod. The
-    PodGroup of a deferred Job is built from the pod template. It is not ready until the controller has seen a real pod
-    and removed the label `AUTO_RESUME`.
+    That is so for a generated PodGroup, with two exceptions in which the controller still has to update the PodGroup:
+
+    - The PodGroup belongs to a ReplicaSet or StatefulSet, and is updated for each new pod.
+    - The PodGroup was built from a suspended Job's pod template. It has the label `AUTO_RESUME` until the controller
+      has seen a real pod.
     """
     is_scaled = any(owner.controller and owner.kind in SCALED_OWNERS for owner in group.owner_references)
     return is_generated(group.name, group) and not is_scaled and AUTO_RESUME not in group.labels

@@ -1,7 +1,7 @@
-"""Objects that cannot be decoded: their name, and a message about the error.
+"""Identifies an API object that cannot be decoded, and describes the error.
 
-The API server's schema excludes most invalid objects, but not all (a CRD without a schema, a newer API). Such an
-object is reported with its name, the field and the value, and is otherwise ignored.
+The API server's schema excludes most invalid objects, but not all (a CRD without a schema, a newer API). Such an object
+is reported with its name, the field and the value, and is otherwise ignored.
 """
 
 import re
@@ -17,8 +17,10 @@ _READ_BY_FILTERS = ("schedulerName", "nodeName")
 
 
 def meta_of(raw: msgspec.Raw | bytes) -> ObjectMeta:
-    """Return the metadata of an object that may be otherwise unreadable: at least its name, uid and version, or empty
-    metadata if not even these can be read.
+    """Return the metadata of an object, even if the rest of the object cannot be decoded.
+
+    If the metadata itself is invalid, return only the name, namespace, uid and resourceVersion, as far as they are
+    readable.
     """
     try:
         return _NAMED.decode(raw).metadata
@@ -54,8 +56,10 @@ def explain(error: msgspec.DecodeError, raw: msgspec.Raw | bytes) -> str:
 
 
 def _found(raw: msgspec.Raw | bytes, place: str) -> str:
-    """Return " is <value>" for the field at the path `place`. Return "" for a path inside a list or map, where the
-    decoder gives no exact position.
+    """Return the text " is <value>" for an error message, with the value at the dotted path `place` in the object
+    `raw`.
+
+    Return "" for a path inside a list or map, where the decoder gives no exact position.
     """
     value: Any = _plain(raw)
     if not re.fullmatch(r"\w+(\.\w+)*", place):

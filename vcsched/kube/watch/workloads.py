@@ -1,7 +1,8 @@
 """Watches the kinds that gangs are derived from, as far as the cluster serves them (spec 10 §3).
 
-API discovery runs at startup, when an object names a kind that is not watched, and when a watch gets a 404. Discovery
-is repeated only while such a kind is missing. So a kind that no object names costs no further request.
+API discovery finds out which of these kinds are served. It runs at startup, when an object refers to a kind that is not
+watched, and when a watch gets a 404. In the last two cases it is repeated until the kind is served. A missing kind that
+no object refers to is not polled for.
 """
 
 import asyncio
@@ -60,8 +61,10 @@ class _Watch(Reflector[Workload]):
 
 
 class WorkloadWatches:
-    """Discovers and watches all kinds of workloads. The session thread sees them as the one kind `Workload`. `reflect`
-    runs a reflector.
+    """Discovers and watches all kinds from which gangs are derived, such as Jobs and JobSets.
+
+    The session thread receives their objects as the one kind `Workload`. `reflect` is the coroutine function that runs
+    a reflector.
     """
 
     def __init__(
@@ -113,9 +116,10 @@ class WorkloadWatches:
             await asyncio.gather(*tasks, return_exceptions=True)
 
     async def head_start(self) -> None:
-        """Wait briefly for the first lists of workloads.
+        """Wait until the first lists of workloads are complete, for at most `HEAD_START_S`.
 
-        If owners arrive before their pods, the cache need not process the pods twice.
+        The pod watch calls this before it starts, because the cache must process a pod twice if its owner arrives
+        later.
         """
         with suppress(TimeoutError):
             async with asyncio.timeout(HEAD_START_S):

@@ -1,5 +1,8 @@
-"""Turns owners of pods, and groups of other APIs, into gangs (spec 10). Pure functions, for the scheduler and `plan`.
+"""Derives gangs from owners of pods, and from pod groups of APIs other than Volcano's (spec 10).
 
-`kinds` lists the kinds and reads an object into a `Workload`. `owners` and `groups` have the rule of each kind, in
-terms of `outline`. `references` finds the objects that a pod names.
+These are pure functions, which both the scheduler and `plan` use:
+
+- `kinds` lists the supported kinds, and decodes an object into a `Workload`.
+- `owners` and `groups` have one function for each kind, which describes an object's gang as an `outline.Outline`.
+- `references` finds a pod's group and owners.
 """

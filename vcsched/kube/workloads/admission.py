@@ -1,4 +1,7 @@
-"""What a cluster's LimitRanges and RuntimeClasses add to a new pod, and what its template had before admission."""
+"""Predicts what the API server's admission adds to a new pod.
+
+`AdmissionRules` applies LimitRanges and RuntimeClasses. `traits_of` helps to find other additions, such as sidecars.
+"""
 
 import re
 
@@ -27,14 +30,16 @@ class AdmissionRules:
             self.runtime_classes[obj.metadata.name] = obj
 
     def remove(self, namespace: str, name: str) -> None:
-        """Forget a LimitRange, or without a namespace a RuntimeClass."""
+        """Forget the LimitRange `namespace/name`. If `namespace` is empty, forget the RuntimeClass `name`."""
         if not namespace:
             self.runtime_classes.pop(name, None)
         elif self.limit_ranges.get(namespace, {}).pop(name, None) and not self.limit_ranges[namespace]:
             del self.limit_ranges[namespace]
 
     def apply(self, pod: Obj, namespace: str) -> None:
-        """Fill in the defaults of a new pod and what these objects add, in place."""
+        """Change a new pod in place as admission would: apply the API defaults, the LimitRanges and the pod's
+        RuntimeClass.
+        """
         ranges, spec = self.limit_ranges.get(namespace, {}).values(), pod["spec"]
         default_pod(pod, [{"spec": msgspec.to_builtins(each.spec)} for each in ranges])
         if (runtime := self.runtime_classes.get(text(spec, "runtimeClassName"))) is not None:
@@ -44,7 +49,9 @@ class AdmissionRules:
 
 
 def traits_of(template: Obj) -> TemplateTraits:
-    """Return the fields of a pod template that are needed to tell later what admission has added to a real pod."""
+    """Return the properties of a pod template that are later compared with a real pod, to find what admission has
+    added.
+    """
     marks = mapping(template, "metadata.labels") | mapping(template, "metadata.annotations")
     containers = items(template, "spec.initContainers") + items(template, "spec.containers")
     return TemplateTraits(

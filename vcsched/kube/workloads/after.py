@@ -1,4 +1,8 @@
-"""The annotation `vcsched.io/after`, a list of `[any:][KIND/]NAME`, and the record of which entries are met."""
+"""Parses the annotations for dependencies between jobs.
+
+`vcsched.io/after` lists the jobs to wait for, each as `[any:][KIND/]NAME`. `vcsched.io/after-progress` records which of
+them have ended.
+"""
 
 import re
 from collections.abc import Iterable
@@ -11,14 +15,18 @@ from vcsched.kube.workloads.outline import FieldError
 
 MOST_DEPENDENCIES = 200
 REPLACEMENT_S = 10.0
-"""How long a deleted job must stay absent to count as ended. `vcsched update` and `kubectl replace --force` delete a
-job and create it again.
+"""How long a deleted job must stay absent before the jobs that depend on it treat it as ended.
+
+The delay is needed because `vcsched update` and `kubectl replace --force` delete a job and create it again.
 """
 _ENTRY = re.compile(r"(any:)?(?:([A-Za-z][A-Za-z0-9]{0,62})/)?([a-z0-9][a-z0-9.-]{0,252})")
 
 
 class Dependency(NamedTuple):
-    """A job to wait for. `kind` is in lower case, or "" for any."""
+    """One entry of `vcsched.io/after`: a job to wait for.
+
+    `kind` is in lower case, or "" for any kind. With `takes_any_end` (the prefix `any:`), the job need not succeed.
+    """
 
     kind: str
     name: str
@@ -34,7 +42,7 @@ class Dependency(NamedTuple):
 
 
 def dependencies_in(text: str) -> list[Dependency]:
-    """Return the entries of an annotation, each once. Raises `FieldError`."""
+    """Parse the value of `vcsched.io/after`, and return its entries without duplicates. Raises `FieldError`."""
     entries = text.split(",") if text.strip() else []
     if len(entries) > MOST_DEPENDENCIES:
         raise FieldError(f"it names {len(entries):,} jobs; the limit is {MOST_DEPENDENCIES}")
@@ -49,9 +57,11 @@ def dependencies_in(text: str) -> list[Dependency]:
 class Progress(msgspec.Struct, tag=1, tag_field="formatVersion", omit_defaults=True):
     """The value of the annotation `vcsched.io/after-progress`, which records how far a job's dependencies are met.
 
-    - `seen`: the dependencies whose job has existed.
+    - `uid`: identifies the waiting job.
+    - `seen`: the dependencies whose job was found at some time. If such a job is missing later, it was deleted.
     - `met`: the dependencies whose job has ended as required.
-    - `released`: the unix time at which the wait ended.
+    - `released`: the unix time at which the wait ended, or 0.
+    - `started`: a pod of the waiting job has had a node, so the dependencies no longer apply.
     """
 
     uid: str

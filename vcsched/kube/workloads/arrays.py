@@ -18,7 +18,11 @@ _SPAN = re.compile(r"([0-9]{1,9})(?:-([0-9]{1,9})(?::([1-9][0-9]{0,8}))?)?")
 
 
 class Array(NamedTuple):
-    """The tasks of an array job. `text` lists the task numbers, as in `1-9:2,20`."""
+    """The tasks of an array job.
+
+    `text` lists the task numbers, as in `1-9:2,20`, and `numbers` is that list expanded. At most `at_once` tasks run at
+    the same time.
+    """
 
     text: str
     numbers: list[int]
@@ -36,7 +40,10 @@ def spans_of(listed: str) -> list[range]:
 
 
 def numbers_of(listed: str) -> list[int]:
-    """Return the task numbers of a list, or none if it is invalid, too long, or has a number twice."""
+    """Expand a list of task numbers such as `1-9:2,20`.
+
+    Return an empty list if the text is invalid, has more than `MOST_TASKS` numbers, or has a number twice.
+    """
     spans = spans_of(listed)
     if not all(spans) or sum(map(len, spans)) > MOST_TASKS:
         return []
@@ -45,10 +52,10 @@ def numbers_of(listed: str) -> list[int]:
 
 
 def tasks_in(pod: Obj, is_array: bool) -> str:
-    """Return an array's list of task numbers, such as `1-9:2,20`, from a pod or a pod template. `task_of` takes this
-    list.
+    """Return an array's list of task numbers, such as `1-9:2,20`, from a pod or a pod template.
 
-    Return "" if the pods have no task numbers, and are identified by name.
+    The list comes from the environment variable `VARIABLE`. Without that variable, the task numbers are the pods'
+    indexes if `is_array` is true. Otherwise return "": the pods have no task numbers.
     """
     variables = (each for container in items(pod, "spec.containers") for each in items(container, "env"))
     indexes = f"0-{MOST_TASKS - 1}" if is_array else ""
@@ -57,7 +64,10 @@ def tasks_in(pod: Obj, is_array: bool) -> str:
 
 
 def task_of(annotations: Mapping[str, str], listed: str) -> int | None:
-    """Return the task number of the pod that has these annotations, or None."""
+    """Return the array task number of the pod with these annotations, or None if the pod has no valid completion index.
+
+    `listed` is the array's list of task numbers, from `tasks_in`.
+    """
     if (index := number_in(annotations.get(keys.COMPLETION_INDEX))) is not None:
         for span in spans_of(listed):
             if 0 <= index < len(span):

@@ -1,10 +1,12 @@
-"""Deferred Jobs. Such a Job stays suspended, without pods, until its dependencies are met and it fits its
+"""Recognises *deferred* Jobs: Jobs that stay suspended until their dependencies are met and they fit their
 ResourceQuotas.
 
-The controllers create the Job's PodGroup from the pod template. The scheduler treats that PodGroup like any other job,
-and records on the PodGroup when the wait is over. The controllers then resume the Job, and remove the Job's label
-`vcsched.io/auto-resume` in the same write. Under a ResourceQuota, the label instead has the value `resumed` until the
-pods exist.
+A deferred Job has the label `vcsched.io/auto-resume` and no pods. It starts as follows:
+
+- The controllers create the Job's PodGroup from the pod template.
+- The scheduler treats that PodGroup like any other job, and records on it when the dependencies are met.
+- The controllers resume the Job, and remove the label in the same write. Under a ResourceQuota, they instead set the
+  label to `resumed` until the pods exist.
 """
 
 import copy
@@ -16,8 +18,9 @@ from vcsched.kube.workloads.defaults import default_pod
 from vcsched.kube.workloads.outline import Obj, at, mapping, text
 
 HAND_OVER_S = 60.0
-"""How long a deferred Job without unmet dependencies may normally stay suspended before it is resumed or the quota it
-waits for is recorded.
+"""How long the controllers normally need at most to react once a suspended Job's dependencies are met.
+
+They react by resuming the Job, or by recording which ResourceQuota it waits for.
 """
 BEING_RESUMED = "its pods are created next, if its dependencies and quotas allow that"
 RESUMED = "resumed"
@@ -25,23 +28,25 @@ RESUME: Obj = {
     "metadata": {"labels": {keys.AUTO_RESUME: None}, "annotations": {keys.AWAITED_QUOTA: None}},
     "spec": {"suspend": False},
 }
-"""The merge patch that ends a deferral."""
+"""The merge patch that resumes a deferred Job, and removes the label and annotation that mark its wait."""
 
 
 def is_deferred(job: Obj) -> bool:
-    """Return whether a Job is deferred, even if its user has also suspended it."""
+    """Return whether a Job is suspended and has the label `vcsched.io/auto-resume`, with any value.
+
+    That includes a Job that its user has suspended too. A Job that Kueue or another manager controls does not count.
+    """
     return bool(at(job, "spec.suspend")) and keys.AUTO_RESUME in mapping(job, "metadata.labels") and is_unmanaged(job)
 
 
 def resumes_itself(job: Obj) -> bool:
-    """Return whether a Job is suspended only for its dependencies or its quotas."""
+    """Return whether vcsched will resume a suspended Job once the Job's dependencies and ResourceQuotas allow."""
     return is_deferred(job) and job["metadata"]["labels"][keys.AUTO_RESUME] == "true"
 
 
 def is_unmanaged(job: Obj) -> bool:
-    """Return whether a Job names neither a Kueue queue nor another manager.
-
-    Kueue or such a manager would control `spec.suspend`.
+    """Return whether vcsched may change a Job's `spec.suspend`, because neither Kueue nor another manager controls the
+    Job.
     """
     is_of_kueue = keys.KUEUE_QUEUE in mapping(job, "metadata.labels")
     return not is_of_kueue and text(job, "spec.managedBy") in ("", keys.JOB_CONTROLLER)
@@ -54,12 +59,12 @@ def after_of(job: Obj) -> str:
 
 
 def awaited_quota(job: Obj) -> str:
-    """Return what the controllers have recorded about the quota for which a Job waits, or ""."""
+    """Return the controllers' message about the ResourceQuota that keeps a Job suspended, or ""."""
     return str(mapping(job, "metadata.annotations").get(keys.AWAITED_QUOTA, ""))[:1000]
 
 
 def is_released(job: Obj, group: Obj) -> bool:
-    """Return whether the scheduler has recorded on a Job's PodGroup that the Job waits for no other job."""
+    """Return whether the scheduler has recorded on the PodGroup `group` that the Job no longer waits for other jobs."""
     progress = Progress(job["metadata"]["uid"])
     progress.read([mapping(group, "metadata.annotations").get(keys.AFTER_PROGRESS, "")])
     return bool(progress.released or progress.started)
@@ -70,7 +75,10 @@ def group_name(job: Obj) -> str:
 
 
 def expected_pod(template: Obj, namespace: str, name: str, uid: str) -> Obj:
-    """Return a pod of the Job with this name and uid, as far as its template tells."""
+    """Return the pod that a Job would create from `template`, with API defaults filled in.
+
+    `name` and `uid` are the Job's. They are used for the owner reference, and for the pod itself.
+    """
     pod = copy.deepcopy({"metadata": mapping(template, "metadata"), "spec": template["spec"]})
     owner = {"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": uid, "controller": True}
     pod["metadata"] |= {"namespace": namespace, "name": name, "uid": uid, "ownerReferences": [owner]}

@@ -13,7 +13,10 @@ Number = Annotated[int, msgspec.Meta(ge=0, le=MOST)] | Path
 
 
 class RoleDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The description of a role in `--workload-kinds`.
+    """The description of a role in `--workload-kinds`. It says where an object of the kind states the role's pods.
+
+    `replicas` and `minimum` are numbers or dotted paths into the object, and `template` is such a path. `later` means
+    that the operator creates the role's pods only after other pods run.
 
     If `each` is set, it is the path of a list or map, and there is one role for every entry. The other paths are then
     relative to the entry. For a list, `name` is a path too.
@@ -27,7 +30,7 @@ class RoleDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     later: bool = False
 
     def pod_sets(self, obj: Obj) -> list[PodSet]:
-        """Return the pod sets of an object. Raises `FieldError`."""
+        """Return a `PodSet` for each role that this description finds in the object `obj`. Raises `FieldError`."""
         if self.each is None:
             return [self._pod_set(self.name, obj)]
         listed = {text(entry, self.name or "name"): entry for entry in items(obj, self.each)}
@@ -44,8 +47,10 @@ class RoleDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class KindDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True, rename="camel"):
-    """The description of a kind in `--workload-kinds`. Calling it with an object returns the object's `Outline`, so it
-    serves as the `rule` of a `Source`.
+    """The description of a kind in `--workload-kinds`.
+
+    An instance is callable, and serves as the kind's `Source.rule`: given an object, it returns the `Outline` of its
+    gang.
     """
 
     api_version: Annotated[str, msgspec.Meta(pattern=r"^[a-z0-9][a-z0-9.-]*/[a-z0-9]+$")]
@@ -71,7 +76,10 @@ class KindDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True, r
 
 
 def sources_in(given: str) -> list[kinds.Source]:
-    """Return the kinds in a YAML list. Raises `ValueError` with the field and what is wrong with it."""
+    """Parse the YAML of `--workload-kinds`, and return a `Source` for each kind that it describes.
+
+    Raises `ValueError`, whose message names the field and what is wrong with it.
+    """
     try:
         described = msgspec.convert(yaml.safe_load(given) or [], list[KindDescription])
     except (yaml.YAMLError, msgspec.ValidationError, RecursionError) as error:
@@ -92,7 +100,10 @@ def sources_in(given: str) -> list[kinds.Source]:
 
 
 def register(given: str) -> list[kinds.Source]:
-    """Make the kinds in a YAML list known to this process, and return them. Call it before any object is read."""
+    """Parse the YAML of `--workload-kinds`, add its kinds to the lookup tables in `kinds`, and return them.
+
+    Call this before any object is decoded.
+    """
     sources = sources_in(given)
     for source in sources:
         kinds.add(source)

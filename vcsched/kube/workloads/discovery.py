@@ -33,8 +33,11 @@ class _Groups(msgspec.Struct):
 
 
 async def served(get: Callable[[str], Awaitable[bytes]], sources: Iterable[Source]) -> dict[Source, str]:
-    """Return the preferred version of each source that is served. An absent group costs no request of its own. Raises
-    `ApiError`."""
+    """Use API discovery to find which workload kinds among `sources` the cluster serves.
+
+    Return the most preferred served version of each. `get` sends a GET request for a path; an API group that the
+    cluster lacks costs no request. Raises `ApiError`.
+    """
     plurals: dict[tuple[str, str], dict[str, str]] = {}
     found: dict[Source, str] = {}
     try:

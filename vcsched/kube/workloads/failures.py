@@ -1,7 +1,8 @@
-"""Which pod of a gang failed first. When one rank fails, the others follow with errors of their own.
+"""Finds the pod of a gang that failed first, and describes its failure.
 
-The commands and the history both use this module to find that pod and to describe its failure. The history reads no
-logs, so the history may name several candidates where a command can name the one pod.
+When one rank fails, the other ranks soon fail with errors of their own, which hide the cause. The commands and the
+history both use this module. Only the commands read logs, whose timestamps can break a tie. So the history may name
+several pods where a command names one.
 """
 
 from collections import Counter
@@ -57,8 +58,10 @@ def failed_first(exits: Iterable[Exit]) -> list[Exit]:
     """Return the failure that came first in one attempt of a job. If that is unclear, return all candidates, in the
     given order.
 
-    Only the failures in the earliest second are candidates. If exactly one candidate has a reason and exit code that no
-    other pod has, that candidate is first. Otherwise the pod whose log ends earliest is first.
+    The kubelet reports whole seconds, so all failures in the earliest second are candidates. Two rules break a tie:
+
+    - If exactly one candidate has a reason and exit code that no other failed pod has, that candidate is first.
+    - Otherwise, if all candidates wrote to their logs shortly before failing, the one whose log ends earliest is first.
     """
     exits = list(exits)
     second = min((each.at for each in exits), default=0.0)
@@ -79,19 +82,26 @@ def by_kind(exits: Iterable[Exit]) -> list[list[Exit]]:
 
 
 def pod_text(pod: str, task: int | None) -> str:
-    """Return how a sentence names a pod: in an array by its task, and otherwise by its name."""
+    """Return how a message names a pod: "task 3" if it has a task number in an array, and otherwise "pod NAME"."""
     return f"pod {pod}" if task is None else f"task {task}"
 
 
 def failures_text(first: list[Exit], subject: Callable[[list[Exit]], str] | None = None) -> str:
-    """Return the sentence for the result of `failed_first`. `subject` names pods that have failed alike."""
+    """Return a sentence about the failures that `failed_first` has returned, such as "pod a on node-1 ran out of
+    memory".
+
+    Failures with the same reason and exit code share a clause. `subject`, if given, returns the words that name the
+    pods of one clause.
+    """
     texts = [f"{(subject or _first_pod)(alike)} {_how(alike)}" for alike in by_kind(first)]
     return " and ".join(texts[:_NAMED_KINDS]) + " in the same second" * (len(first) > 1)
 
 
 def is_text_of(text: str, first: list[Exit]) -> bool:
-    """Return whether a stored sentence equals `failures_text(first)`. Singular and plural count as equal, because older
-    records have no plurals.
+    """Return whether the stored sentence `text` equals `failures_text(first)`.
+
+    Differences such as "was evicted" and "were evicted" are ignored, because older history records use only the
+    singular.
     """
     return _in_plural(text) == _in_plural(failures_text(first))
 

@@ -1,4 +1,7 @@
-"""The groups of `scheduling.k8s.io` in all released shapes, and the PodGroup of scheduler-plugins (spec 10 §2, §7)."""
+"""Derives gangs from Kubernetes' own pod groups (`scheduling.k8s.io`) and from the PodGroup of scheduler-plugins.
+
+All released API versions are supported (spec 10 §2, §7).
+"""
 
 from vcsched.kube import keys
 from vcsched.kube.objects.pod import PodCondition
@@ -11,7 +14,10 @@ def scheduled_condition(api_version: str) -> str:
 
 
 def workload(obj: Obj) -> Outline:
-    """Read a Workload of Kubernetes 1.35. Each of its groups becomes a role, and is a gang of its own."""
+    """Return the outline of a Workload of Kubernetes 1.35.
+
+    Each entry of `spec.podGroups` is a separate gang. The outline stores the entries as roles.
+    """
     groups = items(obj, "spec.podGroups")
     return Outline([PodSet(text(each, "name"), count(each, "policy.gang.minCount", 1), {}) for each in groups])
 
@@ -29,7 +35,9 @@ def pod_group(obj: Obj) -> Outline:
 
 
 def composite(obj: Obj) -> Outline:
-    """Read a CompositePodGroup. Its minimum counts child groups, and is 0 if they are independent."""
+    """Return the outline of a CompositePodGroup. Its minimum counts child groups, and is 0 if they need not start
+    together.
+    """
     return _group(obj, count(obj, "spec.schedulingPolicy.gang.minGroupCount", 0))
 
 
@@ -55,6 +63,10 @@ def _group(obj: Obj, minimum: int) -> Outline:
 
 
 def plugins_group(obj: Obj) -> Outline:
-    """Read a PodGroup of scheduler-plugins. Its timeout is ignored, since a waiting gang holds no node."""
+    """Return the outline of a PodGroup of scheduler-plugins.
+
+    `scheduleTimeoutSeconds` is ignored. It limits how long an incomplete gang holds nodes, and in vcsched such a gang
+    holds none.
+    """
     asked = {name: str(amount) for name, amount in mapping(obj, "spec.minResources").items()}
     return Outline(minimum=max(1, count(obj, "spec.minMember", 0)), fields={"min_resources": asked or None})

@@ -1,8 +1,8 @@
-"""Whether a pod was interrupted, that is told to stop before it had finished.
+"""Decides whether a pod was interrupted, that is told to stop before it had finished.
 
-A program may save its work and exit with 0 then, and the kubelet reports the phase Succeeded. The pod has nevertheless
-not finished its work. `deploy/admission/interruptions` makes the API server store the phase Failed, for Kubernetes' own
-controllers.
+An interrupted program may save its work and exit with 0. The kubelet then reports the phase Succeeded, although the
+work is not done. vcsched detects that case with this module. For Kubernetes' own controllers, the admission policy in
+`deploy/admission/interruptions` makes the API server store the phase Failed instead.
 """
 
 from typing import TYPE_CHECKING
@@ -17,22 +17,24 @@ def is_interruption(phase: str, disruption: str, *, is_deleted: bool, grace_s: i
     """Return whether a pod with these fields was interrupted, that is told to stop before it had finished.
 
     - `disruption`: the reason of the pod's condition DisruptionTarget if that condition is true, or "".
+    - `is_deleted`: the pod has a `deletionTimestamp`.
     - `grace_s`: the pod's `deletionGracePeriodSeconds`.
 
-    A finished pod is deleted without a grace period, and a drain sets the condition on finished pods too. The kubelet
-    sets the grace period to 0 when it removes a pod. So a caller that watches a pod must remember whether this function
-    has returned True before.
+    The result can turn from True to False, because the kubelet sets `grace_s` to 0 when it finally removes the pod. So
+    a caller that watches a pod must remember an earlier True.
     """
     if disruption == keys.REASON_KUBELET:  # it deletes no pod that it evicts
         return True
     is_unfinished = phase not in ("Succeeded", "Failed")
+    # A finished pod is deleted without a grace period, so a grace period shows that the pod was still running. Other
+    # reasons of DisruptionTarget prove nothing, because a drain sets that condition on finished pods too.
     return is_deleted and (
         is_unfinished or bool(grace_s) or disruption in (keys.REASON_PREEMPTION, keys.REASON_NODE_LOST)
     )
 
 
 def was_interrupted(pod: Pod) -> bool:
-    """Return `is_interruption` for a pod."""
+    """Return whether a pod was told to stop before it had finished. See `is_interruption` for a caveat."""
     meta, conditions = pod.metadata, pod.status.conditions
     disruption = next(
         (each.reason for each in conditions if (each.type, each.status) == (keys.DISRUPTION_TARGET, "True")), ""

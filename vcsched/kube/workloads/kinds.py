@@ -1,6 +1,7 @@
 """The kinds that gangs are derived from, and how an object of each becomes a `Workload`.
 
-A new kind is a line in `SOURCES`, a rule in `owners`, a reader in `status`, and a rule in `deploy/rbac.yaml`.
+To add a kind, add an entry to `SOURCES`, a function in `owners` that describes its gang, a function in `status` that
+reads its state, and an RBAC rule in `deploy/rbac.yaml`.
 """
 
 from collections.abc import Callable
@@ -33,11 +34,12 @@ class Source(NamedTuple):
 
     - `name`: a unique name, which is also the prefix of the gangs' keys.
     - `versions`: the API versions, in order of preference.
-    - `rule`: derives the gang from an object. A kind with the rule `plain` forms no gang itself.
-    - `label`: the pod label that names the object, for kinds that the pods' controller references do not lead to.
+    - `rule`: the function that describes an object's gang. A kind with the rule `owners.plain` forms no gang itself.
+    - `label`: the pod label whose value is the object's name. It is set if a pod's owner references do not lead to the
+      object.
     - `role_label`: the pod label that names a pod's role.
     - `suspend`: the path of the field that suspends the object.
-    - `reader`: returns the state that the object reports. Without a reader, a job ends when its pods do.
+    - `reader`: the function that reads an object's status. Without a reader, a job ends when its pods do.
     """
 
     name: str
@@ -56,8 +58,10 @@ class Source(NamedTuple):
         return Resource(self.group, version, self.plural, True, self.kind)
 
     def status_of(self, obj: Obj) -> status.Status:
-        """Return the status of an object of this kind: whether it has ended or is suspended. A deferred Job does not
-        count as suspended.
+        """Return the status of an object of this kind: whether it has ended or is suspended.
+
+        A Job that is suspended only until its dependencies and ResourceQuotas allow it to start does not count as
+        suspended.
         """
         found = (self.reader or status.by_convention)(obj)
         if found.state or (self.name == JOB.name and deferred.resumes_itself(obj)):
@@ -107,9 +111,9 @@ STEPS = (
     _owner("TaskRun", "tekton.dev", "v1 v1beta1", reader=status.tekton_run),
     _owner("PipelineRun", "tekton.dev", "v1 v1beta1", reader=status.tekton_run),
 )
-"""Kinds of which each pod is a job of its own."""
+"""The kinds of workflows, whose pods are steps. Each such pod is scheduled as a job of its own."""
 WRAPPERS = ("rayjob", "rayservice", "trainjob")
-"""The names of the kinds that create a RayCluster or JobSet, and under whose name its gang is shown."""
+"""The names of the kinds that create a RayCluster or JobSet. Users see the gang under the name of this outer object."""
 CREATORS = ("cronjob", "rayservice", "pipelinerun")
 """Names of the kinds that have no pods of their own, and create any number of jobs."""
 
@@ -139,11 +143,13 @@ SOURCES: tuple[Source, ...] = (
 )  # fmt: skip
 
 REPLICATED = (_owner("ReplicaSet", "apps", "v1"), _owner("StatefulSet", "apps", "v1"))
-"""Owners that the scheduler watches anyway, for their selectors."""
+"""ReplicaSet and StatefulSet. They are not in `SOURCES`, because the scheduler already watches them for their
+selectors.
+"""
 
 VCJOB = Source("vcjob", "Job", "batch.volcano.sh", ("v1alpha1",), "jobs", reader=status.vcjob)
-"""The kind of vcjobs. It is in none of the lookup tables, because its controller creates a PodGroup, so no gang is
-derived from it.
+"""The `Source` for vcjobs. It is not in `SOURCES` or the `BY_*` tables: a vcjob has a PodGroup, so no gang is derived
+from it.
 """
 
 BY_NAME: dict[str, Source] = {}
@@ -156,7 +162,7 @@ ROLE_LABELS = {keys.LWS_WORKER_INDEX}
 
 
 def add(source: Source) -> None:
-    """Make a kind known."""
+    """Add a workload kind to the lookup tables `BY_NAME`, `BY_KIND`, `BY_LABEL` and `ROLE_LABELS`."""
     BY_NAME[source.name] = source
     BY_KIND.update({(f"{source.group}/{version}", source.kind): source for version in source.versions})
     if source.label:
@@ -223,7 +229,7 @@ def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload
 
 
 def _without_commands(template: Obj) -> str:
-    """Return a pod template as JSON, without the fields that may hold scripts and files."""
+    """Return a pod template as JSON, without the containers' `command`, `args` and `env`, which may be large."""
     containers = [
         {name: value for name, value in each.items() if name not in ("command", "args", "env")}
         for each in items(template, "spec.containers")
@@ -232,8 +238,9 @@ def _without_commands(template: Obj) -> str:
 
 
 def _read_plain(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload:
-    """Decode an owner that forms no gang itself into a `Workload`. Its state is only reported, and does not affect
-    placement.
+    """Decode an owner that forms no gang itself, such as a CronJob or an Argo Workflow, into a `Workload`.
+
+    Only the metadata and the status are read. The status is shown to users, and does not affect placement.
     """
     if source.reader is None:
         return from_metadata(source, api_version, _METADATA.decode(raw).metadata)
@@ -247,9 +254,9 @@ def _read_plain(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> W
 
 
 def _short_fields(fields: dict[str, msgspec.Raw]) -> Obj:
-    """Decode only the fields that are needed to determine an object's state.
+    """Decode the fields of a workload's `spec` or `status`, but skip long fields other than `conditions`.
 
-    The whole status of an Argo Workflow may be a megabyte.
+    The short fields suffice to tell the workload's state, and the whole status of an Argo Workflow may be a megabyte.
     """
     names = [name for name, raw in fields.items() if len(raw) <= _LONGEST_FIELD or name == "conditions"]
     return {name: msgspec.json.decode(fields[name]) for name in names}
@@ -261,10 +268,11 @@ def template_of(source: Source, obj: Obj, pods: PodSet) -> Obj:
 
 
 def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]:
-    """Return the roles of an object. Roles whose pods are created late keep their pod template.
+    """Return a `Role` for each named pod set of a workload.
 
-    If only some templates have a `schedulerName`, the other templates are dropped, since their pods belong to another
-    scheduler. If no template has a `schedulerName`, a webhook is assumed to set the name on all pods.
+    A role whose pods the operator creates late keeps its pod template, so that placeholders can be made from it. The
+    exception is a role whose pods belong to another scheduler: its template has no `schedulerName`, while other
+    templates have one.
     """
     roles = [pods.role() for pods in pod_sets]
     if any(role.is_staged for role in roles):
@@ -274,6 +282,7 @@ def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]
         except (TypeError, ValueError, OverflowError) as error:  # the operator may understand what we cannot
             return tuple(replace(role, flaw=str(error)) if role.is_staged else role for role in roles if role.name)
         for number, role in enumerate(roles):
+            # If no template has a `schedulerName`, a webhook is assumed to set the name on all pods.
             is_kept = role.is_staged and (names[number] or not any(names))
             template = msgspec.json.encode(templates[number]).decode() if is_kept else ""
             roles[number] = replace(role, template=template, traits=traits_of(templates[number]))
@@ -281,10 +290,10 @@ def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]
 
 
 def is_job(workload: Workload) -> bool:
-    """Return whether a workload counts as a job even before it has pods.
+    """Return whether a workload counts as a job even before it has pods, as a Job or a JobSet does.
 
-    That is so if the workload reports its own state and contains its pod templates. Workloads that it controls belong
-    to the same job.
+    That is so if the workload's kind both reports a state and forms a gang. The workloads that it controls, such as the
+    Jobs of a JobSet, belong to the same job.
     """
     return workload.summary is not None and BY_NAME[workload.source].rule is not owners.plain
 

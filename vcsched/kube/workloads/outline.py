@@ -1,6 +1,4 @@
-"""`Outline`, the description of a gang that the rule of a workload kind returns, and helpers for checked access to a
-workload's JSON.
-"""
+"""`Outline`, which describes the gang of a workload, and helpers that read typed values from a workload's JSON."""
 
 from dataclasses import dataclass, field
 from typing import Any
@@ -18,7 +16,11 @@ class FieldError(ValueError):
 
 @dataclass(slots=True)
 class PodSet:
-    """The pods of one template. `minimum` defaults to all of them; for the other fields see `Role`."""
+    """The pods that a workload creates from one template.
+
+    `count` is their number, and `minimum` is how many of them the gang needs; None means all. For the other fields, see
+    `Role`.
+    """
 
     name: str
     count: int
@@ -37,7 +39,7 @@ class PodSet:
         return self.count if self.minimum is None else min(self.minimum, self.count)
 
     def role(self) -> Role:
-        """Return what the scheduler keeps of the pod set, without a template."""
+        """Return this pod set as a `Role`, the form that the scheduler stores. The pod template is left out."""
         return Role(
             name=self.name,
             minimum=min(MOST, self.least),
@@ -53,14 +55,14 @@ class PodSet:
 
 @dataclass(slots=True)
 class Outline:
-    """The gang and the pod sets that the rule of a workload kind has derived from an object.
+    """A description of a workload's gang and pods, as the function for the workload's kind (`Source.rule`) returns it.
 
-    - `minimum`: the gang's minimum. The default is the sum over the pod sets.
-    - `gangs`: how many such gangs the object has.
-    - `annotations`: annotations that mean the same as fields of the object.
-    - `fields`: values for further fields of `Workload`.
-    - `read`: the paths of the scheduling requirements that the rule honours. The module `unread` reports any other
-      requirements.
+    - `minimum`: the gang's minimum. The default is the sum of the minimums of `pod_sets`.
+    - `gangs`: how many equal gangs the workload has, such as the replicas of a LeaderWorkerSet.
+    - `annotations`: fields of the workload, such as its queue, translated into the annotations that mean the same.
+    - `fields`: further keyword arguments for `Workload`.
+    - `read`: the paths of the workload's scheduling fields that vcsched honours. The module `unread` warns about any
+      other scheduling fields.
     """
 
     pod_sets: list[PodSet] = field(default_factory=list)

@@ -1,6 +1,7 @@
-"""The gang and the pods of each kind of owner (spec 10 §8).
+"""One function for each kind of pod owner, which describes an object's gang and pods as an `Outline` (spec 10 §8).
 
-A role whose pods the operator creates only after others run is deferred. Placeholders stand for them until then.
+A role is *deferred* if the operator creates its pods only after other pods run. Until then, placeholders stand in for
+the role's pods.
 """
 
 from datetime import datetime
@@ -24,11 +25,13 @@ from vcsched.kube.workloads.outline import (
 LEADER, WORKER = "leader", "worker"
 RAY_HEAD = "headgroup"
 RENDEZVOUS = "worker 0"
-"""The role of the worker that the others of an elastic PyTorchJob connect to."""
+"""The role name for the first worker of an elastic PyTorchJob, to which all other workers connect."""
 _CODES_OF_EVICTED = (1, 137, 143)  # after the loss of a peer, SIGKILL and SIGTERM
 _RESTART_POLICIES = {"pytorchReplicaSpecs": "OnFailure", "paddleReplicaSpecs": "OnFailure", "jaxReplicaSpecs": "Never"}
-"""The default restart policy of each training-operator kind that applies its restart policy to terminating pods, by the
-name of its replica field.
+"""The default `restartPolicy` of PyTorchJob, PaddleJob and JAXJob, by the name of the field that has their replica
+specs.
+
+Only these kinds of training-operator apply the restart policy to a pod that is terminating, as after an eviction.
 """
 _RAY_AUTOSCALER: Obj = {"limits": {"cpu": "500m", "memory": "512Mi"}}
 _HEADS = ("master", "chief", "launcher", RENDEZVOUS)
@@ -65,8 +68,10 @@ def job(obj: Obj) -> Outline:
 
 
 def _spare_failures(obj: Obj) -> int | None:
-    """Return how many evicted pods a Job is sure to survive; None for any number. The first rule of its
-    `podFailurePolicy` that matches a pod decides, and the exit code of an evicted program is not known.
+    """Return how many more pods of a Job can be evicted without failing the Job, or None for any number.
+
+    The result follows from the Job's `podFailurePolicy` and back-off limits. It assumes the worst case, because the
+    exit code of an evicted program, and so the policy rule that matches, is not known in advance.
     """
     is_counted = False
     for rule in items(obj, "spec.podFailurePolicy.rules"):
@@ -131,8 +136,10 @@ def _annotated(template: Obj, added: Obj) -> Obj:
 
 
 def _completed_before(part: Obj, earlier: list[PodSet]) -> tuple[str, ...]:
-    """Return the names of the replicated jobs that must complete before `part` is created. A replicated job can depend
-    only on earlier ones.
+    """Return the names of the replicated jobs of a JobSet that must complete before the replicated job `part` is
+    created.
+
+    `earlier` has the replicated jobs that are listed before `part`. It can depend only on those.
     """
     awaited = {text(each, "name"): text(each, "status") for each in items(part, "dependsOn")}
     indirect = {name for pods in earlier if pods.name in awaited for name in pods.after}
@@ -205,7 +212,8 @@ def kubeflow_job(obj: Obj) -> Outline:
 def _restarts_evicted_pods(field: str, replicas: Obj) -> bool:
     """Return whether training-operator is sure to keep a job running after one of its pods is evicted.
 
-    The operator counts a terminating pod as failed.
+    The operator counts an evicted pod as failed, so the job survives only if each replica type restarts failed pods.
+    `replicas` has the job's replica specs, and `field` is the name of their field, such as `pytorchReplicaSpecs`.
     """
     default = _RESTART_POLICIES.get(field)
     policies = (text(part, "restartPolicy") or default for part in replicas.values())
@@ -245,8 +253,10 @@ def with_sidecar(template: Obj, name: str, resources: Obj) -> Obj:
 
 
 def spark_application(obj: Obj) -> Outline:
-    """Return the outline of a SparkApplication, whose executors are created later by the driver. With dynamic
-    allocation, the driver may withdraw executors above `minExecutors` even before they start, so those are optional.
+    """Return the outline of a SparkApplication: the driver, and the executors that the driver creates later.
+
+    With dynamic allocation, only `minExecutors` executors, and at least one, belong to the gang's minimum. The driver
+    may withdraw any further executors even before they start.
     """
     spec, conf = mapping(obj, "spec"), spark.properties(obj)
 
@@ -283,8 +293,9 @@ def revision(obj: Obj) -> Outline:
 
 
 def pod_gang(obj: Obj) -> Outline:
-    """Return the outline of a PodGang of Grove, with a role for each clique. Its topology constraints name node
-    labels.
+    """Return the outline of a Grove PodGang, with a role for each clique.
+
+    The values of its `packConstraint` are read as node labels.
     """
     levels = "spec.topologyConstraint.packConstraint"
     return Outline(

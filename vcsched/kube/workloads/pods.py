@@ -1,4 +1,4 @@
-"""The pod that an operator makes of a template. `plan` and the placeholders of later stages both come from here."""
+"""Predicts the pod that an operator will create from a template. Both `plan` and placeholders use this prediction."""
 
 from hashlib import sha1
 from typing import TYPE_CHECKING
@@ -15,9 +15,13 @@ _EQUAL_PRIORITY: Obj = {"namespaceSelector": {}, "matchLabelKeys": [keys.JOBSET_
 
 
 def pod_of(source: kinds.Source, namespace: str, owner: str, gang: str, role: Role, template: Obj, number: int) -> Obj:
-    """Return the metadata and spec of one pod of a role, including what the workload's operator adds.
+    """Return the metadata and spec of one pod of a workload, including what the workload's operator adds to `template`.
 
-    For an owner with several gangs, `gang` is the index of the pod's gang. The result shares values with `template`.
+    - `owner`: the workload's name.
+    - `gang`: the index of the pod's gang, for a workload with several gangs such as a LeaderWorkerSet.
+    - `number`: the pod's index in `role`.
+
+    The result shares nested values with `template`.
     """
     pod = _Pod(template)
     pod.labels |= {name: value for name, value in ((source.role_label, role.name), (source.label, owner)) if name}
@@ -46,8 +50,10 @@ class _Pod:
         self.spec = dict(mapping(template, "spec"))
 
     def keep_apart(self, level: str, label: str, own: str, **scope: object) -> None:
-        """Set the pod's `label` to `own`, and add an anti-affinity on the topology key `level` against pods with
-        another value of that label.
+        """Give the pod the label `label=own`, and keep it out of domains with pods that have another value of that
+        label.
+
+        This adds a required anti-affinity term with the topology key `level`. `scope` has further fields for the term.
         """
         self.labels[label] = own
         others = [{"key": label, "operator": "Exists"}, {"key": label, "operator": "NotIn", "values": [own]}]

@@ -1,4 +1,4 @@
-"""The queue that a job asks for, unless a Volcano PodGroup states it (docs/concepts/workloads.md#owners)."""
+"""Finds the queue of a job that has no Volcano PodGroup to name one (docs/concepts/workloads.md#owners)."""
 
 from collections.abc import Iterable, Sequence
 
@@ -11,12 +11,12 @@ from vcsched.kube.workloads.outline import FieldError
 def queue_of(of_pods: Iterable[str | None], chain: Sequence[Workload], default: str) -> str:
     """Return the queue that a job asks for. The first of these that names a queue decides:
 
-    - a pod group of an API other than Volcano's;
-    - the pods (`of_pods`);
+    - the job's pod group of an API other than Volcano's;
+    - the pods, whose queue annotations are in `of_pods`;
     - the owners, nearest first;
     - `default`, the namespace's default queue.
 
-    `chain` has the pod group and the owners, nearest first. Raises `FieldError` if the pods decide and name different
+    `chain` has the pod group, if any, followed by the owners. Raises `FieldError` if the pods decide and name different
     queues.
     """
     inherited = [each.metadata.annotations.get(QUEUE_NAME, "") for each in chain]

@@ -1,7 +1,8 @@
-"""The objects that a pod or workload names: its group of another API, and its owner (spec 10 §3).
+"""Finds the owners of a pod or workload, and a pod's group in an API other than Volcano's (spec 10 §3).
 
-A user can write any uid into an owner reference. As for Kubernetes' garbage collector, an owner in another namespace is
-absent: look an owner up with `owner_in`, and key what is remembered about one by `scoped_uid`.
+A user can write any uid into an owner reference, even that of an object in another namespace. As in Kubernetes' garbage
+collector, such an owner must count as absent. So look up owners with `owner_in`, and use `scoped_uid` as the key when
+storing data about an owner.
 """
 
 from collections.abc import Mapping
@@ -25,16 +26,18 @@ class Ref(NamedTuple):
 
 
 def has_podgroup(meta: ObjectMeta) -> bool:
-    """Return whether a pod names a Volcano PodGroup that was not generated. Such a PodGroup takes precedence over every
-    other source of a gang.
+    """Return whether a pod names a Volcano PodGroup other than one that the PodGroup controller generates for pods.
+
+    Such an explicit PodGroup takes precedence over any gang that could be derived from the pod's owners.
     """
     group = meta.annotations.get(keys.GROUP_NAME)
     return bool(group and not is_generated(group, meta))
 
 
 def has_role(meta: ObjectMeta) -> bool:
-    """Return whether an operator has labelled a pod with its role. The pod's owner may then describe the gang in more
-    detail than its PodGroup does.
+    """Return whether a pod has a label in which an operator states the pod's role, such as Kubeflow's replica type.
+
+    The owner of such a pod may describe the gang in more detail than the pod's PodGroup does.
     """
     return not ROLE_LABELS.isdisjoint(meta.labels)
 
@@ -65,8 +68,9 @@ def controller_uid(meta: ObjectMeta) -> str:
 
 
 def scoped_uid(namespace: str, uid: str) -> str:
-    """Return a key for an owner that combines its namespace and uid, so that objects of another namespace cannot claim
-    that owner.
+    """Return the key under which to store data about an owner: "namespace/uid".
+
+    The namespace keeps an object from matching an owner in another namespace by copying that owner's uid.
     """
     return f"{namespace}/{uid}"
 
@@ -89,7 +93,7 @@ def controllers_of(meta: ObjectMeta, by_uid: Mapping[str, Workload]) -> list[Wor
 
 
 def labelled_owner(meta: ObjectMeta) -> Ref | None:
-    """Return the owner that a pod's labels name."""
+    """Return the owner that a label of a pod names, such as its LeaderWorkerSet or SparkApplication, or None."""
     if BY_LABEL.keys().isdisjoint(meta.labels):
         return None
     label = next(label for label in BY_LABEL if label in meta.labels)

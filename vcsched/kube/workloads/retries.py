@@ -1,26 +1,32 @@
-"""What a pod of a Job with `backoffLimitPerIndex` says about the earlier pods of its index.
+"""Tells whether a pod of a Job with `backoffLimitPerIndex` replaces an earlier pod of the same index.
 
-The Job controller counts the ignored failures of an index in an annotation, and computes its back-off from that count.
-vcsched's retry controller raises the count temporarily, until it has decided whether a failure was the pod's own. So
-the count alone does not prove that an earlier pod existed.
+The Job controller annotates each pod with the number of ignored failures of its index, and computes its back-off from
+that count. vcsched's retry controller raises the count temporarily, to gain time for deciding whether a failure should
+use a retry. So a count above 0 does not prove that an earlier pod existed.
 """
 
 from vcsched.kube import keys
 from vcsched.kube.workloads.outline import Obj, items, mapping, number_in, text
 
 DOUBLINGS = 4
-"""The number that the retry controller adds to a pod's count of ignored failures. It makes the Job's back-off 160 s,
-which outlasts the wait for a node's heartbeat and a change of leader.
+"""The number that the retry controller temporarily adds to a pod's count of ignored failures, to delay its replacement.
+
+The Job controller doubles its back-off of 10 s for each failure, so it then waits 160 s. That leaves the retry
+controller time to judge the failure, even if it must wait for a node's heartbeat and a change of leader.
 """
 IS_REPLACEMENT = "The pod replaces one whose failure used no retry"
-"""The message of the condition `keys.OWN_FAILURE` which records that a pod is a replacement, even after the count of
-ignored failures is reset.
+"""The message of the pod condition `keys.OWN_FAILURE` on a pod that replaces an earlier one.
+
+The pod's count of ignored failures shows that too, but the retry controller resets the count.
 """
 
 
 def earlier_ignored(annotated: int, verdict: str) -> int:
-    """Return a pod's count of ignored failures, minus what the retry controller has temporarily added. `verdict` is the
-    status of the condition `keys.OWN_FAILURE`, or "".
+    """Return how many earlier failures of a pod's index were ignored.
+
+    `annotated` is the count in the pod's annotation. `verdict` is the status of the pod's condition `keys.OWN_FAILURE`,
+    or "". While that status is Unknown, the retry controller has added `DOUBLINGS` to the count, which is subtracted
+    here.
     """
     return max(0, annotated - DOUBLINGS * (verdict == "Unknown"))
 

@@ -1,4 +1,4 @@
-"""The pod that Spark and its operator make of the driver or executor of a SparkApplication.
+"""Predicts the driver and executor pods that Spark and its operator create for a SparkApplication.
 
 The operator turns some fields into Spark properties. Spark applies the properties to the pod template, and the
 operator's webhook then applies the other fields. Properties from `spark-defaults.conf` or from code are not seen.
@@ -16,13 +16,13 @@ _PROPERTIES = {
     "coreRequest": "kubernetes.{}.request.cores",
     "coreLimit": "kubernetes.{}.limit.cores",
 }
-"""The property that each field of a role overrides."""
+"""The Spark property that each field of `spec.driver` or `spec.executor` overrides. `{}` is "driver" or "executor"."""
 _CLAIM_NAME = ".options.claimName"
 _UNITS = "bkmgtp"
 
 
 def properties(obj: Obj) -> Obj:
-    """Return the `sparkConf` of an application, by the names without `spark.`."""
+    """Return the `sparkConf` of a SparkApplication, with the prefix `spark.` removed from the keys."""
     return _under(mapping(obj, "spec.sparkConf"), "spark.")
 
 
@@ -32,7 +32,9 @@ def is_on(conf: Obj, name: str) -> bool:
 
 
 def spark_template(obj: Obj, pods: PodSet) -> Obj:
-    """Return the pod template of a role. Raises `ValueError`."""
+    """Return the pod template of the driver or the executors (`pods`) of the SparkApplication `obj`. Raises
+    `ValueError`.
+    """
     role, part, app = pods.name, pods.template, mapping(obj, "spec")
     conf = properties(obj) | {name.format(role): part[field] for field, name in _PROPERTIES.items() if part.get(field)}
     own, given = _under(conf, f"kubernetes.{role}."), mapping(part, "template.spec")
@@ -83,7 +85,10 @@ def _containers(app: Obj, conf: Obj, role: str, part: Obj) -> list[Obj]:
 
 
 def _memory_mib(app: Obj, conf: Obj, role: str) -> int:
-    """Return the heap and its overhead, and for an executor also its off-heap and Python memory."""
+    """Return the memory request of a Spark driver or executor, in MiB.
+
+    It is the heap plus the overhead. An executor also gets its off-heap and Python memory.
+    """
     file, language = text(app, "mainApplicationFile"), text(app, "type")
     is_python = file.endswith(".py") if file else language == "Python"
     is_r = file.endswith((".R", ".r")) if file else language == "R"
@@ -112,14 +117,18 @@ def _mebibytes(conf: Obj, name: str, default: str = "0", unit: str = "m") -> int
 
 
 def _devices(resources: Obj) -> Obj:
-    """Return the extended resources for the properties `NAME.amount` and `NAME.vendor`."""
+    """Return the extended resources that Spark's resource properties ask for.
+
+    For example, `gpu.vendor=nvidia.com` and `gpu.amount=2` give `{"nvidia.com/gpu": "2"}`.
+    """
     vendors = {key.removesuffix(".vendor"): vendor for key, vendor in resources.items() if key.endswith(".vendor")}
     return {f"{vendor}/{name}": count for name, vendor in vendors.items() if (count := resources.get(f"{name}.amount"))}
 
 
 def _ports(conf: Obj, role: str, container: Obj) -> list[Obj]:
-    """Return the ports of Spark's container, which become host ports with `hostNetwork`. Only the driver keeps the
-    ports of its template.
+    """Return the ports of the main container of a Spark driver or executor. With `hostNetwork` they become host ports.
+
+    The driver also keeps the ports of `container`, which comes from its pod template. An executor does not.
     """
     numbers = [conf.get("blockManager.port", 7079)]
     if role == _DRIVER:
@@ -133,7 +142,10 @@ def _ports(conf: Obj, role: str, container: Obj) -> list[Obj]:
 
 
 def _volumes(app: Obj, own: Obj, part: Obj) -> list[Obj]:
-    """Return the volumes that a role mounts, without the claims that are made for each pod."""
+    """Return the volumes that a Spark driver or executor mounts, except for claims that are created for each pod.
+
+    `part` is `spec.driver` or `spec.executor`, and `own` has the Spark properties under `spark.kubernetes.<role>.`.
+    """
     mounted = [each.get("name") for each in items(part, "volumeMounts")]
     volumes = [each for each in items(app, "volumes") if each.get("name") in mounted] + [
         {"name": key.removesuffix(_CLAIM_NAME), "persistentVolumeClaim": {"claimName": claim}}

@@ -1,6 +1,6 @@
-"""The status reader of each kind of workload: whether it has ended, how and when.
+"""One function for each kind of workload, which reads from an object's status whether it has ended, how and when.
 
-The scheduler, the history and the commands all ask `Source.status_of`, which calls one of these.
+The scheduler, the history and the commands all call these functions through `Source.status_of`.
 """
 
 from collections.abc import Mapping
@@ -11,9 +11,13 @@ from vcsched.kube.workloads.outline import Obj, items, mapping, text
 
 SUSPENDED, COMPLETED, FAILED, CANCELLED = "Suspended", "Completed", "Failed", "Cancelled"
 BY_POLICY = "aborted-by-policy"
-"""The entry of a vcjob's `status.controlledResources` that marks an abort or termination as a failure."""
+"""A key in a vcjob's `status.controlledResources`. It says that the vcjob's own policy has aborted or terminated it,
+which counts as a failure.
+"""
 BY_CLIENT = "aborted-by-client"
-"""The entry that marks an abort as a cancellation: a client has written the phase itself, as TorchX does."""
+"""A key in a vcjob's `status.controlledResources`. It says that a client such as TorchX has written the phase Aborted
+itself, which counts as a cancellation.
+"""
 
 _CONDITIONS = {"Failed": FAILED, "Complete": COMPLETED, "Completed": COMPLETED, "Succeeded": COMPLETED}
 _EARLY_CONDITIONS = {"FailureTarget": FAILED, "SuccessCriteriaMet": COMPLETED}
@@ -52,8 +56,9 @@ def by_conditions(obj: Obj) -> Status:
 
 
 def by_convention(obj: Obj) -> Status:
-    """Return the status of a kind that has no reader of its own, such as a pod, from the usual names of phases and
-    conditions.
+    """Return the status of an object whose kind has no function of its own here, such as a pod.
+
+    The status is guessed from common phase and condition names, such as Succeeded and Failed.
     """
     for path in _PHASE_FIELDS:
         if state := _PHASES.get(text(obj, path).capitalize()):
@@ -84,17 +89,19 @@ def vcjob(obj: Obj) -> Status:
 
 
 def has_unseen_abort(obj: Obj) -> bool:
-    """Return whether a client has written the phase Aborted on a vcjob, and its controller has yet to see that. A
-    controller adds a condition for each phase that it writes."""
+    """Return whether a client has written the phase Aborted on a vcjob, and its controller has not reacted yet."""
     if text(obj, "status.state.phase") != "Aborted":
         return False
+    # The controller adds a condition for each phase that it writes, and a client does not.
     conditions = items(obj, "status.conditions")
     return bool(conditions) and text(conditions[-1], "status") != "Aborted"
 
 
 def ray_job(obj: Obj) -> Status:
-    """Return the status of a RayJob. `jobStatus` describes only one attempt, which may be retried. The message is not
-    read, because it quotes the job's log.
+    """Return the status of a RayJob, mainly from `jobDeploymentStatus`.
+
+    `jobStatus` alone is not enough, because it describes one attempt, which may be retried. The message is left empty,
+    because Ray's message quotes the job's log.
     """
     deployment, ended = text(obj, "status.jobDeploymentStatus"), text(obj, "status.endTime")
     attempt = {"SUCCEEDED": COMPLETED, "FAILED": FAILED, "STOPPED": CANCELLED}.get(text(obj, "status.jobStatus"), "")
@@ -117,8 +124,9 @@ def spark_application(obj: Obj) -> Status:
 
 
 def workflow(obj: Obj) -> Status:
-    """Return the status of an Argo Workflow from its phase, because its condition Completed is also true after a
-    failure.
+    """Return the status of an Argo Workflow.
+
+    It is read from the phase. The condition Completed would mislead, because it is also true after a failure.
     """
     failure = CANCELLED if text(obj, "spec.shutdown") else FAILED
     state = {"Succeeded": COMPLETED, "Failed": failure, "Error": failure}.get(text(obj, "status.phase"), "")

@@ -12,7 +12,10 @@ _LONGEST_MESSAGE = 300
 
 
 def summary_of(obj: Obj, status: Status, suspend: str, pod_sets: list[PodSet]) -> Summary:
-    """Return the summary of an owner; `suspend` is the path of the field that suspends it."""
+    """Return the `Summary` of the workload `obj`, given its status and its pod sets.
+
+    `suspend` is the path of the field that suspends the workload. `managedBy` is expected beside that field.
+    """
     failure = status if status.state in (FAILED, CANCELLED) else Status()
     template = next((pods.template for pods in pod_sets if pods.count), {})
     runs_elsewhere = text(obj, suspend.removesuffix("suspend") + "managedBy").endswith("/multikueue")

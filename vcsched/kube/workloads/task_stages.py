@@ -1,7 +1,8 @@
-"""The annotation in which the vcjob controller tells the scheduler of tasks that wait for others (`dependsOn`).
+"""Encodes and decodes the PodGroup annotation `vcsched.io/task-stages`.
 
-The annotation is on the PodGroup, so it arrives together with the minimums that it refers to. Vcjobs without
-`dependsOn` cause no extra work.
+In it, the vcjob controller tells the scheduler which tasks of a vcjob get their pods later, because of `dependsOn`. The
+annotation is on the PodGroup so that it reaches the scheduler together with the gang's minimum. A vcjob without
+`dependsOn` has no such annotation.
 """
 
 from typing import Annotated, Any
@@ -18,9 +19,10 @@ _LONGEST = 65_536  # bytes; all annotations of an object share one limit
 
 
 class TaskStage(Wire, frozen=True, kw_only=True, omit_defaults=True):
-    """One task of a vcjob, as the annotation describes it.
+    """One task of a vcjob, in the PodGroup annotation `vcsched.io/task-stages`.
 
     - `minimum`: how many of the task's pods belong to the gang.
+    - `is_late`: the task's pods are created only after those of other tasks.
     - `pod`: the manifest of the task's first pod.
     """
 
@@ -41,7 +43,7 @@ def encode(tasks: list[TaskStage]) -> str:
 
 
 def roles_in(annotation: str) -> tuple[Role, ...]:
-    """Return a role for each task in the annotation. Raises `msgspec.DecodeError`."""
+    """Return a `Role` for each vcjob task in a value of `vcsched.io/task-stages`. Raises `msgspec.DecodeError`."""
     return tuple(
         Role(
             name=task.name,

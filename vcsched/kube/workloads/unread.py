@@ -1,7 +1,8 @@
-"""Finds the scheduling requirements in a workload that vcsched ignores, so that they can be reported.
+"""Finds the scheduling requirements in a workload that vcsched ignores, so that the user can be warned.
 
-The search goes by field names. So it also works for later API versions and for the kinds in `--workload-kinds`. Fields
-that are copied into the pods' spec are left out, because the scheduler sees those on the pods.
+Requirements are recognised by field names, such as `schedulingPolicy` or any name that contains "topology". This needs
+no schema, so it also works for later API versions and for the kinds in `--workload-kinds`. Fields that are copied into
+the pods' spec are skipped, because the scheduler reads them on the pods.
 """
 
 from collections.abc import Collection, Iterable

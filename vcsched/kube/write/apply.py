@@ -1,9 +1,10 @@
-"""One attempt of one write: the requests it needs, and the meaning of their answers.
+"""Makes one attempt at a write: sends the API requests that it needs, and interprets the responses.
 
-Every function either returns the result of the write or raises an `ApiError`. The writer decides whether and when to
-try again; data for the next attempt is kept in the `PendingWrite`. Statuses are patched; where our role has no patch,
-or after a conflict, the fresh object is read, our fields are set in it, and it is written back with PUT. Volcano's
-exact role and our own both work (spec 08 §8.1, §0.1, §2.7).
+An attempt either returns a `WriteResult` or raises an `ApiError`. The `Writer` decides whether and when to try again,
+and the `PendingWrite` carries state from one attempt to the next.
+
+Statuses are normally patched. If the RBAC role forbids the patch, the current object is read, changed and written back
+with PUT. So vcsched works with Volcano's role as well as with its own (spec 08 §8.1, §0.1, §2.7).
 """
 
 from collections.abc import Awaitable, Callable, Mapping
@@ -39,14 +40,16 @@ from vcsched.kube.write.storage import StorageWrite
 
 
 class _Written(NamedTuple):
-    """The object after a write; `was_sent` is false if it already had what was to be written."""
+    """The JSON of an object after a write. `was_sent` is false if the object needed no change, so that no write was
+    sent.
+    """
 
     raw: bytes
     was_sent: bool = True
 
 
 class WriteResult(NamedTuple):
-    """How a write ended; the fields of `Wrote`."""
+    """The outcome of a write to the API server. The fields mean the same as in `link.Wrote`."""
 
     ok: bool
     status: int = 0
@@ -60,7 +63,8 @@ class Applier:
     - `known`: the watched objects, by kind. Some kinds may be missing.
     - `record`: called with each Event to send.
     - `try_s`: the timeout of one request.
-    - `replied`: completes the pod in a write's response, as the pod watch would.
+    - `replied`: applied to the pod in a write's response. It adds the PodGroup annotation that the pod watch would add
+      (see `UngroupedPods.replied`).
     """
 
     def __init__(
@@ -85,7 +89,7 @@ class Applier:
         self._queues = KINDS[Queue]
 
     async def apply(self, job: PendingWrite) -> WriteResult:
-        """Try once. Raises `ApiError` and `FencedError`."""
+        """Make one attempt at the write `job`, and return its result. Raises `ApiError` or `FencedError`."""
         result = await self._apply(job)
         return result._replace(obj=self._replied(result.obj)) if type(result.obj) is Pod else result
 
@@ -191,17 +195,17 @@ class Applier:
         return WriteResult(True, 200)
 
     async def _is_ready(self, node: str) -> bool:
-        """Ask the API server whether a node is ready, because the watch may lag. Every role may list nodes."""
+        """Return whether a node is ready. The node is read from the API server, because the watch may lag."""
+        # A list is used instead of a get, because both Volcano's RBAC role and ours may list nodes.
         found = msgspec.json.decode(await self._client.fresh(Node, "", node, by_list=True))
         conditions = found.get("status", {}).get("conditions") or ()
         return all(each.get("status") == "True" for each in conditions if each.get("type") == keys.POD_READY)
 
     async def _fail_if_kept(self, evict: Evict) -> None:
-        """Set the phase Failed on a force-deleted pod that still exists because of a finalizer. A Job replaces only
-        pods that have ended.
+        """Set the phase Failed on a force-deleted pod if a finalizer keeps the pod from disappearing.
 
-        A pod without a finalizer is already gone and never gets this phase. So other controllers cannot mistake the
-        eviction for a failure of the program.
+        A Job replaces such a pod only once it has ended. A pod without a finalizer is already gone and never gets the
+        phase, so its controller cannot mistake the eviction for a failure of the program.
         """
         path = self._pods.path(evict.namespace, evict.name, "status")
 
@@ -218,7 +222,7 @@ class Applier:
                 raise
 
     async def _replaced(self, evict: Evict) -> bool:
-        """Return whether our pod has been replaced by another one of the same name."""
+        """Return whether the pod to evict is gone, or has been replaced by another pod of the same name."""
         try:
             pod = decode(Pod, await self._client.get(self._pods.path(evict.namespace, evict.name)))
         except ApiError as error:
@@ -258,8 +262,9 @@ class Applier:
     # ---------------------------------------------------------------- PodGroups and Queues
 
     async def _podgroup_status(self, job: PendingWrite, write: PodGroupStatus) -> WriteResult:
-        """Write a PodGroup's status, which is part of the main resource. After a conflict, read the current object,
-        merge our fields into it, and write with its resourceVersion.
+        """Write the status of a Volcano PodGroup, which has no status subresource.
+
+        After a conflict, read the current PodGroup, merge our fields into it, and write with its resourceVersion.
         """
         path = self._podgroups.path(write.namespace, write.name)
         status = bodies.podgroup_status(write)

@@ -1,6 +1,6 @@
-"""Request bodies, encoded: what a write looks like on the wire. Pure functions of the message.
+"""Pure functions that encode the request bodies of writes to the API server.
 
-Bodies contain the UID of the object, so that a new object of the same name is never changed.
+Bodies for pods and PodGroups contain the object's UID, so that a new object of the same name is never changed.
 """
 
 from datetime import UTC, datetime
@@ -53,8 +53,8 @@ def pod_failed(uid: str) -> bytes:
 def pod_patch(write: PodStatus | Evict, seen: Pod | None, now: str) -> bytes:
     """Return a strategic merge patch of a pod's status. Conditions merge by type, so those of other writers stay.
 
-    `seen` is the last known state of the pod, and supplies `observedGeneration`. A transition time is written only if
-    the condition has a different status in `seen`.
+    `seen` is the last known state of the pod, if any, and supplies `observedGeneration`. A condition gets the
+    transition time `now`, unless `seen` already has the condition with the same status.
     """
     before = {c.type: c.status for c in seen.status.conditions} if seen is not None else {}
     conditions = []
@@ -85,8 +85,10 @@ def condition(wanted: Condition) -> dict[str, Any]:
 
 
 def podgroup_status(write: PodGroupStatus) -> dict[str, Any]:
-    """Return a PodGroup's status as JSON values. Conditions of other writers are repaired if their time is missing or
-    lacks a zone.
+    """Return the PodGroup status in `write` as JSON values.
+
+    Conditions from other writers may have an invalid `lastTransitionTime`. A null one is left out, and one without a
+    time zone is marked as UTC.
     """
     status: dict[str, Any] = msgspec.to_builtins(write.status)
     status["conditions"] = list(status["conditions"])
@@ -99,8 +101,10 @@ def podgroup_status(write: PodGroupStatus) -> dict[str, Any]:
 
 
 def podgroup_patch(write: PodGroupStatus, status: dict[str, Any], resource_version: str) -> bytes:
-    """Return a merge patch of a PodGroup. It replaces the whole list of conditions, so the resourceVersion is a
-    precondition.
+    """Return a merge patch that sets a PodGroup's status, and the annotations and queue in `write`.
+
+    `resource_version` is sent as a precondition. The patch replaces the whole list of conditions, and could otherwise
+    erase a condition that another writer has just added.
     """
     meta: dict[str, Any] = {"uid": write.uid}
     if write.annotations:
@@ -111,7 +115,10 @@ def podgroup_patch(write: PodGroupStatus, status: dict[str, Any], resource_versi
 
 
 def queue_patch(allocated: dict[str, str], seen: Queue | None) -> bytes:
-    """Return a merge patch of a Queue's status. Resources in `seen` that are no longer allocated are set to null."""
+    """Return a merge patch that sets a Queue's `status.allocated` to `allocated`.
+
+    `seen` is the last known state of the Queue. Resources that only `seen` has are set to null, which removes them.
+    """
     before = seen.status.allocated or {} if seen is not None else {}
     merged: dict[str, str | None] = {name: None for name in before if name not in allocated}
     merged.update(allocated)

@@ -1,12 +1,14 @@
 """The requests that allocate, reserve and deallocate a ResourceClaim (spec 07 §12.2).
 
-The status is put back whole, with the resource version that it was read with, so what a driver has written to
-`status.devices` stays. Every step can be repeated, because a try may have succeeded without an answer.
+The claim is read, changed and written back with PUT and its resourceVersion, so what a driver has written to
+`status.devices` is kept. Every step can safely be repeated, because an attempt may have succeeded without a response.
 
-A claim can contain JSON of a driver: opaque parameters in the spec and the allocation, and data in `status.devices`.
-The API server stores it as it was sent, and compares immutable fields byte for byte. Every patch and every answer in
-JSON reformats it, so a write that has to keep such JSON goes through protobuf. The server ignores the spec in a
-write of the status, and a claim without an allocation has no JSON in its status.
+A claim can contain a driver's own JSON: opaque parameters in the spec and the allocation, and data in `status.devices`.
+The API server stores that JSON as it was sent, and compares immutable fields byte for byte. Patches and JSON responses
+reformat it, which the server then refuses as a change. So a write that must preserve such JSON uses protobuf.
+
+The first allocation needs no protobuf: the server ignores the spec in a status write, and an unallocated claim has no
+driver JSON in its status.
 """
 
 from functools import partial
@@ -38,9 +40,10 @@ class ObsoleteError(Exception):
 
 
 def _encode(obj: Raw) -> bytes:
-    """Encode JSON exactly as the API server formats it.
+    """Encode JSON exactly as the API server formats it, with sorted keys and Go's escapes.
 
-    A driver's patch of the status reformats the allocation, and the allocation must stay byte for byte the same.
+    This matters for an allocation, which must stay the same byte for byte. When a driver later patches the claim's
+    status, the server reformats the allocation, and would refuse the patch if that changed any byte.
     """
     text = msgspec.json.encode(obj, order="sorted")
     for character in "<>&\u2028\u2029":
@@ -49,8 +52,10 @@ def _encode(obj: Raw) -> bytes:
 
 
 async def reserve(client: Client, write: ReserveClaim, try_s: float) -> bytes:
-    """Allocate a claim unless it is already allocated, and reserve it for the pods. Return the claim. Raises
-    `ObsoleteError`.
+    """Reserve a ResourceClaim for the pods in `write`, allocating it first if needed. Return the updated claim as JSON.
+
+    `try_s` is the timeout of a request. Raises `ObsoleteError` if the claim was deleted, deallocated or allocated
+    differently in the meantime.
     """
     raw = await _protected(client, write, try_s)
     status, key = raw.setdefault("status", {}), f"{write.namespace}/{write.name}"
@@ -79,8 +84,10 @@ async def reserve(client: Client, write: ReserveClaim, try_s: float) -> bytes:
 
 
 async def _protected(client: Client, write: ReserveClaim, try_s: float) -> Raw:
-    """Return the current state of a claim, after creating it or adding the delete-protection finalizer where needed.
-    The finalizer lets the claim's controller deallocate it before deletion.
+    """Return the current state of the ResourceClaim in `write`, prepared for its allocation.
+
+    A claim for extended resources is created first. A claim that is about to be allocated gets the delete-protection
+    finalizer, which lets Kubernetes deallocate the claim before deleting it.
     """
     path = _CLAIMS.path(write.namespace, write.name)
     if write.requests:
@@ -135,7 +142,10 @@ def _devices(allocation: Raw) -> list[tuple[Any, ...]]:
 
 
 def _extended(write: ReserveClaim) -> Raw:
-    """Return the claim for a pod's extended resources. It is deleted with the pod."""
+    """Return the manifest of the ResourceClaim for a pod that requests DRA devices as extended resources.
+
+    The pod owns the claim, so the claim is deleted with the pod.
+    """
     name, uid = write.pods[0]
     fields = ("deviceClassName", "allocationMode", "count")
     requests = [{"name": each["name"], "exactly": {f: each["exactly"][f] for f in fields}} for each in write.requests]
@@ -150,9 +160,10 @@ def _extended(write: ReserveClaim) -> Raw:
 
 
 async def _tell_pod(client: Client, write: ReserveClaim, try_s: float) -> None:
-    """Write to a pod's status which request of the claim serves which container. The kubelet needs this mapping.
+    """Write `status.extendedResourceClaimStatus` of a pod, which tells the kubelet which device request serves which
+    container.
 
-    Raises `ObsoleteError` if the API server drops the mapping, because the pod would then start without its devices.
+    Raises `ObsoleteError` if the API server drops the field, because the pod would then start without its devices.
     """
     name, uid = write.pods[0]
     mappings = [
@@ -178,8 +189,11 @@ async def _tell_pod(client: Client, write: ReserveClaim, try_s: float) -> None:
 
 
 async def release(client: Client, write: ReleaseClaim, try_s: float) -> bytes:
-    """Deallocate a claim that is reserved only for these pods, if none of them has a node. Returns the claim. Raises
-    `ObsoleteError`."""
+    """Deallocate a ResourceClaim, and return the updated claim as JSON.
+
+    Raises `ObsoleteError` if the claim's consumers are not exactly the pods in `write`, or if one of those pods is
+    bound.
+    """
     raw = _read(await client.get(_CLAIMS.path(write.namespace, write.name)), write)
     status = raw.setdefault("status", {})
     if {consumer.get("uid") for consumer in status.get("reservedFor") or ()} != {uid for _, uid in write.pods}:

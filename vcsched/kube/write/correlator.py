@@ -1,14 +1,15 @@
 """Decides which Events are sent. Repeated Events are counted, similar ones are combined, and excessive ones are
 dropped.
 
-The behaviour is that of Kubernetes' own components (spec 02 §17). No I/O here.
+The behaviour is that of Kubernetes' own components (spec 02 §17). A *series* is one Event object in the API server,
+with a count of occurrences. This module does no I/O.
 
 - A repeat of an earlier Event raises the count of that Event's series.
 - Events are similar if they have the same object, type and reason. The tenth different message within ten minutes
   starts a combined series, which also takes all later similar Events. Its message begins with "(combined from similar
   events): ".
-- An object may cause 25 Events of one type at once, and then one every five minutes. The limit is per type, so warnings
-  never displace `Scheduled`.
+- An object may cause 25 Events of one type at once, and then one every five minutes. Normal and Warning have separate
+  limits, so many warnings cannot suppress a `Scheduled` Event.
 """
 
 import time
@@ -79,7 +80,9 @@ class Correlator:
         self._tokens: _Recent[tuple[Reference, str], _Tokens] = _Recent()
 
     def observe(self, event: Event) -> Series | None:
-        """Count one Event. Return its series, or None if the rate limit forbids sending it now."""
+        """Count one Event. Return the `Series` to write to the API server, or None if the rate limit forbids a write
+        now.
+        """
         now, when = self._steady(), time.time()
         key = (event.about, event.type, event.reason)
         combined = self._is_one_too_many(key, event.message, now)

@@ -1,8 +1,8 @@
-"""The recorder: sends Events to the API server, with lower priority than all other writes.
+"""Sends Kubernetes Events to the API server, with lower priority than all other writes (spec 02 §17).
 
-Events wait in a bounded queue with one entry per series, so a repeat takes no further entry. A full queue drops new
-Events. The writer's pool sends Events when no other write waits, so all have been sent once the pool is idle. An Event
-without an answer is tried twelve times; a refused one is dropped. Spec 02 §17.
+Events wait in a bounded queue, in which repeats of an Event share one entry. A full queue drops new Events. The
+`Writer` sends Events whenever no other write waits. After a 429, a 5xx or no response, an Event is tried up to twelve
+times. After any other error it is dropped.
 """
 
 import asyncio
@@ -26,8 +26,9 @@ from vcsched.kube.write.correlator import Correlator, Series
 log = logging.getLogger(__name__)
 
 WAITING = 100_000
-"""The capacity of the Event queue. It is large because a burst of binds delays its Events until it is over, and none
-should be lost.
+"""The capacity of the queue of unsent Events.
+
+It is large because binds take priority: during a burst of binds, all their `Scheduled` Events pile up here.
 """
 
 TRIES = 12
@@ -39,7 +40,7 @@ _encode = msgspec.json.Encoder().encode
 class Recorder:
     """Queues Events and sends them to the API server with `component` as their source. Use it only on the I/O loop.
 
-    `dropped` counts what the full queue refused.
+    `dropped` is the number of Events that were lost because the queue was full.
     """
 
     def __init__(
@@ -77,9 +78,10 @@ class Recorder:
         self._waiting.clear()
 
     async def send_one(self) -> bool:
-        """Send the series of Events that has waited longest.
+        """Try to send the Event that has waited longest.
 
-        Return False if no series waits, or if API requests are blocked.
+        Return False if no Event waits, or if API requests are blocked. Otherwise return True, even if the request
+        failed.
         """
         if not self._waiting:
             return False

@@ -22,7 +22,11 @@ class Failures:
         self._logged_at: dict[tuple[str, int], float] = {}
 
     def add(self, job: PendingWrite, outcome: WriteResult) -> None:
-        """Report a write that is given up. An object that was deleted meanwhile is no failure."""
+        """Count and log a finished write if it has failed.
+
+        A 404 is not counted, because the object was simply deleted. Nor is a conflict over a node's lock or bind
+        intents, which is normal.
+        """
         if outcome.ok or outcome.status == 404:
             return
         if outcome.status == 409 and isinstance(job.message, SwapIntents | LockNode):

@@ -1,7 +1,7 @@
-"""The requests of optional features: scheduling gates, shards, node locks, NamespaceQueues, request pods and the
-ConfigMaps of plugins.
+"""The API requests of optional features: scheduling gates, NodeShards, node locks, NamespaceQueues, the pods that ask
+an autoscaler for nodes, and the ConfigMaps of plugins.
 
-All but the creation of pods use only verbs that Volcano's role has, too (spec 08 §8.1).
+Volcano's RBAC role allows all of these requests except the creation of pods (spec 08 §8.1).
 """
 
 from collections.abc import Awaitable, Callable, Mapping
@@ -95,8 +95,10 @@ class FeatureWriter:
         await self._client.patch(KINDS[Pod].path(write.namespace, write.name), body, STRATEGIC_PATCH, self._try_s)
 
     async def _swap_intents(self, write: SwapIntents) -> None:
-        """Replace a node's bind intents, with its resourceVersion as a precondition. If the patch conflicts only
-        because another field has changed, as after a heartbeat, try again.
+        """Set a node's annotation of bind intents to `write.value` if it still equals `write.expected`.
+
+        Raises `Conflict` if another scheduler has changed the annotation. If only other fields of the node have
+        changed, as after a heartbeat, the patch is sent again with the new resourceVersion.
         """
         known = self._known.get(Node)
         version = (
@@ -119,7 +121,11 @@ class FeatureWriter:
         await self._client.patch(KINDS[Node].path("", write.name), body, MERGE_PATCH, self._try_s)
 
     async def _lock_node(self, write: LockNode) -> None:
-        """Take or release a node lock. The resourceVersion guards the patch, and the writer retries a conflict."""
+        """Take or release a device plugin's lock on a node (see `LockNode`).
+
+        Raises `Conflict` if the node has another lock that has not expired. If the node changes between the read and
+        the patch, raises `ApiError` with status 409, which the `Writer` retries.
+        """
         meta = (await self._fresh(Node, "", write.name, ""))["metadata"]
         found = (meta.get("annotations") or {}).get(write.key)
         if (found == write.value) != write.releases:

@@ -1,8 +1,8 @@
-"""Batches the input of the I/O loop: during many writes, arriving data is collected for some milliseconds.
+"""Saves CPU during bursts of writes, by pausing the I/O loop for some milliseconds so that responses arrive in batches.
 
-Otherwise each response and watch event would wake the process with cold CPU caches; in batches they cost a third less
-CPU. The pause is short compared with a request's latency, so it barely lowers the write rate, and the window of
-concurrent writes grows meanwhile (`parallelism`).
+Otherwise each response and watch event would wake the process with cold CPU caches. In batches they cost a third less
+CPU. The pause barely lowers the write rate: it is short compared with a request's latency, and the limit on concurrent
+writes (`parallelism`) grows to make up for it.
 """
 
 import asyncio

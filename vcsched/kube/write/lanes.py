@@ -1,12 +1,15 @@
-"""Pending writes in the order in which they are sent: binds and what they wait for, evictions, statuses.
+"""Orders the pending writes to the API server.
 
-- One write of an object is under way at a time; later ones of the same object wait for it.
-- A status write that still waits is merged with a newer one of the same object: the newest fields win.
-- A bind or an eviction overtakes the waiting status writes of its pod: "unschedulable" must not be written
-  over a pod that has been bound.
-- After a failed bind, the waiting binds of its gang can be taken out (`hold`).
+There are three queues, called *lanes*. In order of priority, they hold binds and the writes that binds depend on,
+evictions, and statuses.
 
-Data structure only; no I/O, no time.
+- Only one write of an object is in flight at a time. Later writes of the same object wait for it.
+- An unsent status write is merged with a newer one of the same object. The newer fields win.
+- A bind or an eviction cancels the unsent status write of its pod, so that "unschedulable" is never written on a pod
+  that has been bound.
+- After a failed bind, the unsent binds of the same gang can be withdrawn (`hold`).
+
+This module does no I/O and reads no clock.
 """
 
 from collections import deque
@@ -89,11 +92,16 @@ class Lanes:
 
     @property
     def ready(self) -> bool:
-        """Whether `next` may have something."""
+        """Whether any write is queued. `next` can still return None, for example if that write must wait for an earlier
+        one.
+        """
         return any(self._ready)
 
     def add(self, message: Write) -> list[PendingWrite]:
-        """Queue a write. Remove and return the waiting status writes that the new write supersedes."""
+        """Queue a write, or merge it into an unsent write of the same object.
+
+        A bind or an eviction cancels the unsent status write of its pod. Return the cancelled writes.
+        """
         job = PendingWrite(message)
         overtaken: list[PendingWrite] = []
         waiting = self._statuses.get(job.key) if self._statuses else None
@@ -142,10 +150,11 @@ class Lanes:
         self._ready[job.lane].appendleft(job)
 
     def rival(self, job: PendingWrite) -> PendingWrite | None:
-        """Return the waiting write that makes a retry of the failed status write `job` unnecessary, or None.
+        """Return a newer, unsent write of the same object that makes a retry of the failed status write `job`
+        unnecessary.
 
-        A newer status write of the same object can take over the fields of `job`. A bind or an eviction makes `job`
-        obsolete.
+        The newer write is either a status write, into which the caller can merge `job` with `absorb`, or a bind or an
+        eviction, which makes `job` obsolete. Return None if there is no such write, or if `job` is no status write.
         """
         if job.lane != 2:
             return None
@@ -153,8 +162,9 @@ class Lanes:
         return self._statuses.get(job.key) or next((w for w in waiting if not w.dropped), None)
 
     def absorb(self, job: PendingWrite, newer: PendingWrite) -> None:
-        """Merge a failed status write into the newer one that waits. The caller must still call `done` for the failed
-        write.
+        """Merge the failed status write `job` into `newer`, an unsent write of the same object.
+
+        The caller must still call `done` for `job`.
         """
         newer.message = merge(job.message, newer.message)
         newer.numbers = job.numbers + newer.numbers

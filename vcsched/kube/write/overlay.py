@@ -1,7 +1,7 @@
-"""Sets vcsched's fields in the newest version of an object, in preparation for a PUT.
+"""Sets vcsched's fields in a freshly read object, so that the object can be written back.
 
-A PUT is used after a conflict, and if the RBAC role forbids patches. Each function changes the raw object in place, and
-returns whether anything changed. All other fields stay as they are (spec 08 §0.1, §2.7).
+This is needed after a conflict, and if the RBAC role forbids patches. Each function changes the raw object in place,
+and returns whether anything changed. All other fields stay as they are (spec 08 §0.1, §2.7).
 """
 
 from typing import Any
@@ -77,8 +77,9 @@ def queue(raw: Raw, allocated: dict[str, str]) -> bool:
 
 
 def _merged(found: list[Raw], ours: list[Raw]) -> list[Raw]:
-    """Return `found` without conditions of the types in `ours`, followed by `ours`, since the newest conditions come
-    last.
+    """Return a PodGroup's conditions `found`, with `ours` replacing the conditions of the same types.
+
+    `ours` go at the end, because a PodGroup lists its newest conditions last.
     """
     types = {condition.get("type") for condition in ours}
     return [condition for condition in found if condition.get("type") not in types] + ours

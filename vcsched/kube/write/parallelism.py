@@ -1,8 +1,8 @@
-"""How many writes may be under way at once: more while the server keeps up, fewer when it does not.
+"""Adapts the number of concurrent writes: more while the API server keeps up, fewer when it does not.
 
-Additive increase, multiplicative decrease, as in TCP: the API server's own limits are unknown, differ
-between installations and change with its load. A burst of a thousand pods therefore never arrives as a
-thousand connections (docs/design.md#writes, spec 02 W27).
+A fixed limit would not do, because the API server's capacity differs between installations and changes with its load.
+The limit grows additively and shrinks multiplicatively, as TCP's window does. It keeps a burst of a thousand binds from
+opening a thousand connections (docs/design.md#writes, spec 02 W27).
 """
 
 import time
@@ -27,9 +27,10 @@ class Parallelism:
         return int(self._window)
 
     def answered(self, seconds: float, busy: bool) -> None:
-        """Adjust the limit after a response that took `seconds`.
+        """Adjust the limit after a response that took `seconds`. A slow response lowers the limit.
 
-        The limit grows only if it had been reached (`busy`), since otherwise a higher limit would not help.
+        A fast response raises the limit only if `busy` is true, which means that the limit was reached when the write
+        began.
         """
         if seconds > SLOW_S:
             self._shrink(0.8)

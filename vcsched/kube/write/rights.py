@@ -1,9 +1,11 @@
-"""Remembers the verbs that our RBAC role lacks, so that an alternative is used without first sending a request that is
-refused.
+"""Remembers which verbs the scheduler's RBAC role lacks, so that a permitted alternative request is sent straight away.
 
-Volcano's role has no `patch` on statuses and no `get` on PodGroups (spec 08 §8.1); ours has these, but no `update`. A
-403 alone proves nothing: an API server that has just started refuses everything. A verb therefore counts as missing
-only if an access review says so and allows the alternative, or if the alternative has worked after a 403.
+Volcano's role has no `patch` on statuses and no `get` on PodGroups (spec 08 §8.1). vcsched's role has both, but no
+`update`.
+
+A 403 alone does not prove that a verb is missing, because an API server that has just started refuses everything. A
+verb counts as missing only if the alternative is known to be permitted: either an access review says so, or the
+alternative has worked after a 403.
 """
 
 import logging
@@ -33,7 +35,9 @@ class Verbs:
         self._missing: dict[Right, float] = {}
 
     def refuse(self, right: Right) -> None:
-        """Record that the role lacks a right and allows the alternative."""
+        """Record that the RBAC role lacks the permission `right`, so that `either` uses the fallback request from now
+        on.
+        """
         if right not in self._missing:
             log.warning("our role may not %s: using get and update (one more request per write)", right)
         self._missing[right] = time.monotonic()

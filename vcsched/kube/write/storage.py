@@ -1,7 +1,8 @@
-"""Writes of claims and volumes, before a pod is bound (spec 06 §2.15, "PreBind").
+"""The writes to PersistentVolumes and PersistentVolumeClaims that precede a pod's bind (spec 06 §2.15, "PreBind").
 
-Other controllers write these objects too, so the current object is read, our field is set in it, and it is written back
-with PUT. This needs neither `get` nor `patch`, which Volcano's role lacks (spec 08 §8.1).
+Other controllers write these objects too. So the current object is read, our field is set in it, and it is written back
+with PUT. Volcano's RBAC role allows neither `get` nor `patch` here, so under that role the object is read with a list
+(spec 08 §8.1).
 """
 
 from typing import Any

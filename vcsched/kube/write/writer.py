@@ -1,13 +1,19 @@
-"""The writer: sends the writes of the session thread to the API server, with retries.
+"""Sends the session thread's writes to the API server, with retries.
 
-A bounded pool works through the lanes (binds, evictions, statuses), then through the events. Every write has a deadline
-and ends in exactly one `Wrote` per number. The retry depends on the cause of a failure. After a 429, the writer waits
-as long as the server asks. After a conflict, it fetches the object again. After a lost response, it first checks
-whether the write took effect. A write that cannot succeed ends at once. A write that pauses does not occupy the pool.
-After a failed bind, the unsent binds of the same gang are held back, since the gang would start incomplete
+A bounded number of asyncio tasks send binds first, then evictions, then statuses, and Events last. Every write has a
+deadline, and is answered with exactly one `Wrote`, even if it was merged with another write.
+
+What follows a failure depends on its cause:
+
+- After a 429, the writer waits as long as the server asks. Other writes are sent meanwhile.
+- After a conflict, it fetches the object again.
+- After a lost response to a bind, it first checks whether the bind took effect.
+- If a retry cannot help, the write fails at once.
+
+After a failed bind, the unsent binds of the same gang fail too, since the gang would start incomplete
 (docs/design.md#writes).
 
-All methods but `wake` belong to the I/O loop.
+Only `wake` may be called outside the I/O loop.
 """
 
 import asyncio
@@ -80,7 +86,7 @@ class Writer:
             self._loop.call_soon_threadsafe(self.take)
 
     def take(self) -> None:
-        """Take everything from the link and start as many writes as may be under way."""
+        """Queue all outbound messages from the link, and start as many writes as the concurrency limit allows."""
         self._woken = False
         self._collect()
         if self._fence.is_shut:
@@ -88,9 +94,7 @@ class Writer:
         self._start()
 
     def give_up(self, why: str) -> None:
-        """Fail every write that is not in flight with the reason `why`, so that it is never sent, and drop the waiting
-        Events.
-        """
+        """Fail all writes that are not in flight, with the reason `why`, and drop all unsent Events."""
         for handle, job in self._paused.values():
             handle.cancel()
             self._report(job, WriteResult(False, 0, why))
@@ -102,7 +106,9 @@ class Writer:
         self._mark_quiet()
 
     async def drain(self, timeout_s: float) -> bool:
-        """Finish all writes; False if some had to be abandoned after this time."""
+        """Wait up to `timeout_s` for all writes to finish, and fail those that are still unsent. Return whether all
+        have finished.
+        """
         self.take()
         end = time.monotonic() + timeout_s
         done = await _is_set_within(self._written, timeout_s)
@@ -112,7 +118,7 @@ class Writer:
         return done
 
     async def stop(self) -> None:
-        """End the pool; answers of requests under way are not waited for."""
+        """Fail all unsent writes, and cancel the requests in flight without waiting for their responses."""
         self.give_up("the daemon ended")
         for task in self._tasks:
             task.cancel()
@@ -232,8 +238,9 @@ class Writer:
     # ---------------------------------------------------------------- results
 
     def _end(self, job: PendingWrite, outcome: WriteResult) -> None:
-        """Finish a write that was attempted, and count it if it failed. Writes that the scheduler withdraws bypass this
-        method.
+        """Finish a write, and count it in the failure metrics if it failed.
+
+        A write that was superseded or blocked is no failure of the API server, and goes to `_finish` directly.
         """
         self._failures.add(job, outcome)
         self._finish(job, outcome)

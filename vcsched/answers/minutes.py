@@ -80,10 +80,10 @@ class Minutes:
 
 
 def _eviction(one: Evicted, hidden: Container[str]) -> dict[str, Any]:
-    """Return an eviction as JSON, without the names from `hidden` namespaces.
+    """Return an eviction as JSON for the web page, with the names of pods and jobs in `hidden` namespaces concealed.
 
-    The reason may name the victim, or the job for which the victim was evicted. So the reason is included only if the
-    caller may see both namespaces.
+    The eviction's reason may name the victim or the job that it was evicted for. So the reason is left out if either is
+    in a hidden namespace.
     """
     pod, beneficiary = shown(one.pod, hidden), shown(one.beneficiary, hidden) if one.beneficiary else ""
     reason = "" if ANOTHER_JOB in (pod, beneficiary) else one.reason

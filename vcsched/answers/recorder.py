@@ -1,8 +1,8 @@
-"""Records what comes from the API server, for `vcsched replay`.
+"""Records the scheduler's watch events in a file, for `vcsched replay`.
 
-Each event is a line of JSON with only the fields that the scheduler uses. Environment variables, arguments and other
-annotations are left out. A recording begins with a header and all existing objects. The recording ends when its time is
-over or its file is full.
+Each event is a line of JSON with only the fields that the scheduler uses. Environment variables, arguments and
+annotations that it does not read are left out. A recording begins with a header and all existing objects. It ends when
+its time is over or its file is full.
 """
 
 import gzip
@@ -37,11 +37,11 @@ MOST_BYTES = 256 << 20
 MOST_BYTES_IN_ALL = 1 << 30
 """The size limit of all recordings in the directory. A recording that could exceed it is not started."""
 RECORDED: frozenset[type[Object]] = frozenset((Node, HyperNode, Queue, PriorityClass, PodGroup, Pod))
-"""The kinds that are recorded, in addition to those that held resources such as volumes and devices need."""
+"""The kinds that are always recorded. Held resources, such as volumes and devices, add their own kinds."""
 
 
 HEADER, GANG = "Recording", "DerivedGang"
-"""The kinds of the two lines that are not watch events: the header and a derived gang."""
+"""The values of `Line.kind` for the two types of lines that are not watch events: the header and a derived gang."""
 
 
 class Gang(msgspec.Struct):
@@ -67,8 +67,8 @@ class Line(msgspec.Struct, gc=False, omit_defaults=True):
 
 
 class Recorder:
-    """Starts a recording for the question "record", and writes the cache's events to a file until the recording's time
-    is over.
+    """Writes the watch events that the cache receives to a file, for a limited time. The question "record" calls
+    `begin`.
     """
 
     def __init__(self, directory: str) -> None:
@@ -127,7 +127,7 @@ class Recorder:
         self._close(cache)
 
     def _write(self, now: float, events: Iterable[Inbound]) -> None:
-        """Append events. Raises OSError, also when the recording has reached its size."""
+        """Append watch events to the recording. Raises OSError if writing fails or the file is full."""
         for event in events:
             if type(event) is Upsert:
                 held = self._held.get(type(event.obj))
@@ -144,7 +144,10 @@ class Recorder:
         self._append(Line(now, KINDS[type(obj)].kind, key_of(obj), obj=encoded))
 
     def _write_gangs(self, cache: SchedulerCache) -> None:
-        """Append the derived or staged gangs of the pods that were written since the last call."""
+        """Append a `Gang` line for each gang of the pods that were recorded since the last call.
+
+        Only gangs that no real PodGroup fully describes get a line: derived gangs, and gangs that start in stages.
+        """
         gangs: dict[str, Gang] = {}
         for uid in self._changed if cache.options.gangs_from else ():
             task = cache.cluster_state.tasks.get(uid)
@@ -179,9 +182,9 @@ class Recorder:
 
 
 def _without_foreign(obj: Object, also: Collection[str] = ()) -> Object:
-    """Return a copy of an object with only the annotations that the scheduler reads and those in `also`.
+    """Return a copy of an object with only the annotations that the scheduler reads, plus the annotations in `also`.
 
-    Others may hold secrets.
+    All other annotations are dropped because they may hold secrets.
     """
     meta = obj.metadata
     kept = annotations_of(meta) | {key: meta.annotations[key] for key in also if key in meta.annotations}

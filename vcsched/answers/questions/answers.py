@@ -20,16 +20,16 @@ from vcsched.reporting.dump.dump import dump_gzip
 
 OF_PAGES = frozenset(("overview", "nodes", "jobs"))
 SHOWN = OF_PAGES | {"namespaces", "queues", "waiting", "ahead", "capacity"}
-"""The questions that read the whole cluster and that clients poll."""
+"""The questions that clients poll, and whose answers read the whole cluster state."""
 
 TRIED = frozenset(("helps", "plan", "when", "listing", "starts", "maintenance", "dump"))
 """The slow questions, which run in a forked copy of the process. Most of them simulate sessions."""
 
 
 def takes_long(question: str, args: Mapping[str, Any]) -> bool:
-    """Return whether the trial for a question may take half a minute in a large cluster.
+    """Return whether the simulation for a question may take half a minute in a large cluster.
 
-    The trials for `jobs` and `plan -f` take only seconds.
+    It takes only seconds for the commands `vcsched jobs` and `vcsched plan -f`.
     """
     if question == "starts":
         return not args.get("is_quick")

@@ -1,4 +1,4 @@
-"""Parts of the answers about a job on a cluster with a node autoscaler."""
+"""What answers say about a job on a cluster with a node autoscaler, and whether the job waits for new nodes."""
 
 from typing import TYPE_CHECKING
 
@@ -17,7 +17,10 @@ MOST_VALUES = 10
 
 
 def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> list[str]:
-    """Return warnings about a job's nodes that the autoscaler is removing, and about obstacles to getting new ones."""
+    """Return warnings for a job on an autoscaled cluster.
+
+    They say which of the job's nodes the autoscaler is removing, and what may keep it from adding nodes for the job.
+    """
     names = {task.node_name for task in job.tasks.values() if task.status in EVICTABLE and not task.is_placeholder}
     found = [removal_warning(name) for name in sorted(names.intersection(cache.part(Autoscaler).leaving))]
     if cache.part(Autoscaler).is_on and any(map(cache.part(Autoscaler).ignores, job.tasks.values())):
@@ -31,7 +34,10 @@ def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> l
 
 
 def beyond_pools(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Obstacle | None:
-    """Return why a job that has not started could not get enough nodes from any NodePool, or None."""
+    """Return why no NodePool of the autoscaler could provide enough nodes for a waiting job.
+
+    Return None if there is no such obstacle, no autoscaler, or the job has started.
+    """
     if not (cache.part(Autoscaler).is_on and job.pending) or job.has_started():
         return None
     obstacle = obstacle_of(ceilings_of(cache.cluster_state, scheduler.diagnoser.supply.usable, job))
@@ -41,13 +47,16 @@ def beyond_pools(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Obsta
 
 
 def pool_warning(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
-    """Return what may keep the autoscaler from adding a job's nodes, or ""."""
+    """Return a sentence on what may keep the autoscaler from adding nodes for a job, or ""."""
     obstacle = beyond_pools(cache, scheduler, job)
     return _unknown_label(cache, job) if obstacle is None else obstacle.sentence
 
 
 def awaits_autoscaler(job: Job) -> bool:
-    """Return whether a job's start depends on nodes that the autoscaler is adding now, which cannot be simulated."""
+    """Return whether a job waits for nodes that it has asked the autoscaler for.
+
+    A simulation cannot predict when such nodes arrive.
+    """
     return job.scale_up is not None and job.scale_up.awaits and job.scale_up.phase is not Phase.REFUSED
 
 
@@ -65,7 +74,8 @@ def awaits_boot(job: Job) -> bool:
 def is_short_of_nodes(cache: SchedulerCache, job: Job) -> bool:
     """Return whether a job still lacks nodes from the autoscaler.
 
-    For a job that waits for a dependency, check all pending jobs of its namespace, since any may be that dependency.
+    If the job waits for other jobs (`vcsched.io/after`), return whether any pending job of its namespace lacks nodes,
+    since that may be the job it waits for.
     """
     pending = cache.cluster_state.pending_jobs().values()
     jobs = [job] if job.awaited is None else [each for each in pending if each.namespace == job.namespace]

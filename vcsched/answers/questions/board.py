@@ -1,8 +1,8 @@
-"""The queue overview and the paged job list of the web page, in a compact format that is quick to draw.
+"""The data for the web page's queue overview and paged job list, in a compact format that is quick to draw.
 
 The answers are computed in a forked process, so that they delay no session. Amounts are in devices, CPUs and GiB. The
-overview has one list per field, with an entry for each queue. A number that refers to a queue is an index into these
-lists.
+overview is organized by column: it has one list for each field, with an entry for each queue. A queue's `parent` is an
+index into these lists.
 """
 
 import math
@@ -138,9 +138,9 @@ def _in_state(cache: SchedulerCache, args: Mapping[str, Any]) -> Iterable[Job]:
 
 
 def _has_text(job: Job, text: str) -> bool:
-    """Return whether a job matches a search text.
+    """Return whether a job's name or queue contains the search text `text`, or its key or KIND/NAME equals the text.
 
-    A generated key matches only in full, because the uid in the key would match many short texts by chance.
+    The key must match in full, because it may contain a uid, which would match many short texts by chance.
     """
     if not text or text in (job.key, job.name) or text in job.queue_name:
         return True
@@ -154,7 +154,10 @@ def _unread(key: str, flaw: str) -> dict[str, Any]:
 
 
 def _stage(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
-    """Return the code of the reason why a job waits. Prefer the last reported code, since a diagnosis is slower."""
+    """Return the short code of the reason why a job waits.
+
+    Where possible this is the code that the scheduler last reported for the job, since diagnosing it again is slow.
+    """
     if not job.pending and (trouble := trouble_of(cache, job)) is not None:
         return trouble.stage
     if job.verdict is not None and job.verdict.code and job.attached and scheduler.diagnoser.outage is None:
@@ -193,11 +196,11 @@ def main_resource(cluster_state: ClusterState) -> tuple[int, float]:
 
 
 def resources_shown(cluster_state: ClusterState, *, is_autoscaled: bool = False) -> list[str]:
-    """Return the cluster's main device, if it has any, then cpu and memory.
+    """Return the names of the resources that answers show: the cluster's main device, if any, then cpu and memory.
 
-    The main device is the most numerous kind of GPU, or else the most numerous device. GPUs come first because a node
-    may offer hundreds of a shared device such as `rdma/hca`. With an autoscaler, a GPU can be the main device even if
-    no node has one yet.
+    The main device is the most numerous GPU resource. Without GPUs, it is the most numerous other device. Numbers alone
+    would mislead, because a node may offer hundreds of a shared device such as `rdma/hca`. With `is_autoscaled`, a GPU
+    can be the main device even if no node has one yet.
     """
     total = dict(zip(cluster_state.space.names, cluster_state.total("alloc").tolist(), strict=False))
     devices = {name: amount for name, amount in total.items() if amount and "/" in name and not is_typed(name)}
@@ -207,7 +210,7 @@ def resources_shown(cluster_state: ClusterState, *, is_autoscaled: bool = False)
 
 
 def types_of(cluster_state: ClusterState, resource: str) -> list[str]:
-    """Return the names of the GPU types that nodes offer for a resource.
+    """Return the names of the per-type resources into which a GPU resource is divided, for the types that nodes have.
 
     The list is empty if the cluster has only one GPU type and no queue names that type.
     """
@@ -216,9 +219,9 @@ def types_of(cluster_state: ClusterState, resource: str) -> list[str]:
 
 
 def unavailable(cluster_state: ClusterState, resource: str) -> float:
-    """Return the idle amount of a resource on nodes that accept no pods.
+    """Return the idle amount of a resource on nodes that accept no pods, such as cordoned nodes.
 
-    The requests of terminating pods count as idle, just as they no longer count for their queues.
+    What terminating pods hold there counts as idle, because it is not counted as any queue's usage either.
     """
     nodes = [node for node in cluster_state.nodes_by_name.values() if closure_of(node)]
     idle = cluster_state.nodes.idle[cluster_state.space.index[resource], [node.row for node in nodes]]

@@ -31,7 +31,11 @@ _ORDINARY = ("", "ContainerCreating", "PodInitializing")
 
 
 def with_containers(ask: Ask, read: Read) -> Ask:
-    """Wrap `ask` so that the answers to "explain" and "listing" say what is wrong with containers."""
+    """Wrap the function `ask`, which asks the scheduler a question, so that its answers describe failing containers.
+
+    This applies to the questions "explain" and "listing". `read(path, timeout_s)` sends a GET request to the API
+    server.
+    """
 
     async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
         answer = await ask(question, args, *more, **named)

@@ -1,7 +1,8 @@
-"""The `activeDeadlineSeconds` of batch/v1 Jobs, for estimates by a scheduler that does not watch Jobs.
+"""Fetches the `activeDeadlineSeconds` of batch/v1 Jobs for start estimates, if the scheduler does not watch Jobs.
 
-Pods do not show the deadline of their Job. Without `--gangs-from=owners`, the Jobs are therefore listed when an
-estimate is asked for, outside the session thread. Without the right to list them, their deadlines are unknown.
+An estimate needs to know when running pods end, and a pod does not show the deadline of its Job. Without
+`--gangs-from=owners`, the Jobs are therefore listed for each estimate, outside the session thread. If RBAC forbids
+that, their deadlines are unknown.
 """
 
 import asyncio
@@ -28,7 +29,11 @@ _PAGE = 500
 
 
 def with_deadlines(ask: Ask, read: Read) -> Ask:
-    """Wrap `ask` so that questions about start times or a maintenance get the argument `deadlines`."""
+    """Wrap the function `ask`, which asks the scheduler a question, so that it passes along the deadlines of Jobs.
+
+    Questions about start times or a maintenance get the extra argument `deadlines`. `read(path, timeout_s)` sends a GET
+    request to the API server.
+    """
 
     async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
         if question == "maintenance" or asks_for_starts(question, args):
@@ -44,9 +49,9 @@ def asks_for_starts(question: str, args: Mapping[str, Any]) -> bool:
 
 
 def job_deadline(cache: SchedulerCache, task: Task, listed: Mapping[str, float]) -> float | None:
-    """Return the unix time at which the Job of a pod is stopped, if it has a deadline.
+    """Return the unix time at which the Job of a pod reaches its `activeDeadlineSeconds`, or None.
 
-    `listed` is the result of the function `deadlines`.
+    If the Job is not watched, it is looked up in `listed`, the result of the function `deadlines`.
     """
     for owner in task.pod.metadata.owner_references:
         watched = cache.derived.workloads.owner(task.namespace, owner.uid)

@@ -1,4 +1,4 @@
-"""The topology domains that answers name. Nothing here needs a session."""
+"""Finds and names the topology domains that answers mention, such as a job's rack. It needs no open session."""
 
 from typing import TYPE_CHECKING
 
@@ -15,7 +15,7 @@ SHOWN = 3
 
 
 def levels_of(scheduler: Scheduler) -> TreeKey:
-    """Return the node labels that the configuration names as levels, the widest first."""
+    """Return the node labels that scheduler.conf lists as topology levels, the widest level first."""
     return next((tuple(getattr(each, "levels", ())) for _, each in scheduler.plugins if each.name == PLUGIN), ())
 
 

@@ -57,9 +57,10 @@ def explain_all(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, 
 
 
 def _add_outside(cache: SchedulerCache, answer: object, args: Mapping[str, Any]) -> None:
-    """Add to an answer which namespaces hold the cluster's main device outside any queue.
+    """Set `answer.outside`: how much of the cluster's main device, such as GPUs, is held by pods that belong to no
+    queue.
 
-    An answer about a job gets this list only if the job requests that device and waits for free resources.
+    An answer about a job gets this field only if the job requests that device and waits for free resources.
     """
     if not isinstance(answer, AllWaiting | AboutQueue | AboutPodGroup):
         return
@@ -78,7 +79,10 @@ def _asks_for(job: Job, resource: str) -> bool:
 
 
 def _bare_pod(cache: SchedulerCache, key: str) -> str:
-    """Return the key of a pod without a PodGroup whose name starts with the workload name in `key`, or else ""."""
+    """Find a pod without a PodGroup that seems to belong to the workload `key` ("namespace/name"), by its name prefix.
+
+    Return the pod's key, or "".
+    """
     start = f"{key}-"
     for task in cache.cluster_state.tasks.values():
         if task.job is not None and task.job.bare and task.key.startswith(start):

@@ -1,7 +1,7 @@
-"""The warning of `explain` about a batch/v1 Job that counts preempted pods as failures.
+"""Adds a warning to `explain` if a batch/v1 Job counts preempted pods as failures.
 
-The scheduler does not watch Jobs, and their pods do not show the policy. So the Job is read when the question is
-asked, outside the session thread. Without the right to get Jobs there is no warning.
+That depends on the Job's `podFailurePolicy`, which is not in the cluster state. So the Job is read from the API server
+when the question is asked, outside the session thread. If RBAC forbids that, there is no warning.
 """
 
 import asyncio
@@ -45,7 +45,11 @@ class _Job(msgspec.Struct):
 
 
 def with_warnings(ask: Ask, read: Read) -> Ask:
-    """Wrap `ask` so that the answers to "explain" carry the warning."""
+    """Wrap the function `ask`, which asks the scheduler a question, so that `explain` warns if evictions can fail a
+    Job.
+
+    `read(path, timeout_s)` sends a GET request to the API server.
+    """
 
     async def warned(group: AboutPodGroup) -> AboutPodGroup:
         if not group.batch_job or group.state in ENDED:
@@ -64,9 +68,9 @@ def with_warnings(ask: Ask, read: Read) -> Ask:
 
 
 def warnings(group: AboutPodGroup, read: Read) -> list[str]:
-    """Return a warning if the group's batch/v1 Job counts evicted pods against its `backoffLimit`.
+    """Return a warning if the batch/v1 Job behind `group` counts evicted pods against its `backoffLimit`.
 
-    There is none if the Job has a `podFailurePolicy` rule for disruptions, or is a single pod with retries.
+    Return no warning if the Job has a `podFailurePolicy` rule for disruptions, or is a single pod with retries.
     """
     namespace = group.pod_group.partition("/")[0]
     try:

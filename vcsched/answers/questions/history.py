@@ -32,9 +32,9 @@ def history(scheduler: Scheduler, queue: Queue, hidden: Container[str] = (), nam
 
 
 def _written(resource: str, amount: float) -> str:
-    """Format an average as a decimal number.
+    """Format an average amount of a resource, writing `0.5` instead of `500m`.
 
-    A quantity such as `500m` could be mistaken for minutes, because a half-life is shown beside it.
+    `500m` could be mistaken for minutes, because answers show a half-life beside the average.
     """
     text = resources.human(resource, round(amount))
     if not text.endswith("m"):

@@ -1,4 +1,4 @@
-"""Previews a node maintenance: how early it holds jobs back, and which running jobs it would interrupt."""
+"""Previews a node maintenance: when the nodes stop taking new jobs, and which running jobs it would interrupt."""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -20,10 +20,13 @@ if TYPE_CHECKING:
 
 
 def maintenance(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Return how early a maintenance holds jobs back, and which jobs the maintenance would interrupt.
+    """Preview a maintenance of the nodes `args["nodes"]` that begins at the unix time `args["start"]`.
 
-    A job is interrupted if it has pods on `args["nodes"]` and is not known to end by the unix time `args["start"]`. In
-    a job's entry, `ends` is the unix time of the job's declared end, or None.
+    In the answer:
+
+    - `leadSeconds`: how long before the start the nodes stop taking jobs of unknown run time.
+    - `interrupted`: the jobs that have pods on the nodes and are not known to end before the start. A job's `ends` is
+      the unix time of its declared end, or None.
     """
     state, pods = cache.cluster_state, Counter[tuple[str, str]]()
     ends: dict[tuple[str, str], float] = {}
@@ -46,7 +49,7 @@ def maintenance(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) ->
 def _declared_end(cache: SchedulerCache, task: Task, deadlines: Mapping[str, float]) -> float:
     """Return the unix time by which a pod must end, according to the pod's declared run time or its Job's deadline.
 
-    The earlier of the two counts, and times in the past are ignored. Return 0 if no time is left.
+    The earlier of the two counts, and times in the past are ignored. Return 0 if neither gives a time in the future.
     """
     now, started, length_s = cache.clock(), task.pod.status.start_time, cache.part(NodeHealth).length_s(task)
     end = 0.0 if length_s is None else length_s + (now if started is None else started.timestamp())

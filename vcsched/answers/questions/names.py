@@ -11,8 +11,11 @@ if TYPE_CHECKING:
 
 
 def shown(key: str, hidden: Container[str]) -> str:
-    """Return "namespace/name" of a job or pod, or `ANOTHER_JOB` if the caller may not see its namespace. Every name
-    in an answer that is not about the caller's own object goes through here."""
+    """Return `key`, the "namespace/name" of a job or pod, or `ANOTHER_JOB` if its namespace is in `hidden`.
+
+    `hidden` has the namespaces that the caller may not see. Use this function whenever an answer names a job or pod
+    other than the one that was asked about.
+    """
     return ANOTHER_JOB if key.partition("/")[0] in hidden else key
 
 
@@ -33,9 +36,9 @@ def owned_by(cluster_state: ClusterState, key: str, kind: str = "") -> Job | Non
 
 
 def _may_have_owner(job: Job, name: str) -> bool:
-    """Return whether a job might belong to a workload or pod called `name`.
+    """Return False if a job certainly does not belong to a workload or pod called `name`.
 
-    This quick check rules out most jobs, which matters because the search delays the next session.
+    This is a cheap filter for `owned_by`, which examines all jobs in the session thread and so delays the next session.
     """
     if job.derived is not None and name in job.derived.names:
         return True
@@ -49,7 +52,7 @@ def _may_have_owner(job: Job, name: str) -> bool:
 
 
 def _kinds_of_owners(job: Job, name: str) -> Iterator[str]:
-    """Yield the kind of each owner of a job that has this name; "" if the kind is not known."""
+    """Yield the kind of each of a job's owners that is called `name`, or "" for such an owner of unknown kind."""
     kind, own = kind_and_name(job)
     if name == own and (kind != "PodGroup" or job.derived is not None):
         yield kind

@@ -1,4 +1,4 @@
-"""What the scheduler knows about one node: what is free there, who holds the rest, and whether it takes pods."""
+"""Answers `explain node`: a node's free resources, the jobs on it, and whether it takes pods."""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -66,7 +66,7 @@ def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutN
 
 
 def health_of(cache: SchedulerCache, found: Node) -> list[str]:
-    """Return what is wrong with a node."""
+    """Return a sentence for each problem of a node: a fault, lost devices, or an invalid maintenance annotation."""
     state = cache.cluster_state
     notes = [state.part(NodeHealth).fault_of(found, cache.steady()), *losses_of(state, found)]
     notes.append(maintenance_flaw(found.obj.metadata.annotations))

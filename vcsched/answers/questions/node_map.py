@@ -27,7 +27,10 @@ if TYPE_CHECKING:
 
 MOST_LABELS = 40
 _TIER = "tier:"
-"""The prefix of a grouping by network tier. It cannot be mistaken for a label key, which has no colon."""
+"""The prefix that marks the argument `by` as a topology tier, as in `tier:2`.
+
+Otherwise `by` is a label key. The two cannot clash, because a label key has no colon.
+"""
 
 
 def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
@@ -124,9 +127,9 @@ def _by_label(key: str) -> Callable[[Node], str]:
 
 
 def _by_tier(tree: DomainTree, tier: int) -> Callable[[Node], str]:
-    """Return a function that names a node's domain at a tier.
+    """Return a function that gives the name of a node's topology domain at `tier`, or "" if the node has none.
 
-    The name includes the domains above, because rack names may repeat.
+    The name starts with the names of the enclosing domains, because racks in different zones may have the same name.
     """
     names = []
     for domain in tree.domains:

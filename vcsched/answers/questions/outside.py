@@ -20,10 +20,11 @@ if TYPE_CHECKING:
 def outside(
     cache: SchedulerCache, resource: str, hidden: Container[str], nodes: Iterable[Node] | None = None
 ) -> list[Outside]:
-    """Return how much of a device each namespace holds outside any queue, on `nodes` or else on all nodes.
+    """Return, by namespace, how much of the device `resource` is held by pods that belong to no queue.
 
-    The largest holder comes first, and the sum of the `hidden` namespaces last. For CPU and memory the result is empty,
-    since the system pods of every cluster use them.
+    Only `nodes` are counted, or by default all nodes. The largest holder comes first. The `hidden` namespaces are
+    summed in one last entry. For CPU and memory the result is empty, since the system pods of every cluster use those
+    outside queues.
     """
     if "/" not in resource:
         return []
@@ -36,10 +37,10 @@ def outside(
 
 
 def pods_without_queue(cache: SchedulerCache, nodes: Iterable[Node] | None = None) -> list[Task]:
-    """Return the pods that count for no queue, on `nodes` or else on all nodes.
+    """Return the pods that count for no queue, on `nodes` or by default on all nodes.
 
-    Terminating pods are left out, as they are from a queue's usage. A sharded scheduler also leaves out the pods with
-    its own `schedulerName`, because another shard may know the queue of those pods.
+    Terminating pods are left out, because they would not count for a queue's usage either. A sharded scheduler also
+    leaves out the pods with its own `schedulerName`, because they may belong to a job and queue of another shard.
     """
     of_shards = cache.options.scheduler_names if cache.options.shard else ()
     return [

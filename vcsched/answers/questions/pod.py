@@ -1,4 +1,4 @@
-"""What the scheduler knows about one pod: where it is or why it waits, and how its gang stands."""
+"""Answers `explain pod`: where a pod runs or why it waits, and the state of its gang."""
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any

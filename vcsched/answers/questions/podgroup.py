@@ -120,7 +120,10 @@ def _gang(cache: SchedulerCache, job: Job) -> Gang:
 
 
 def _nodes(scheduler: Scheduler, job: Job) -> Examined | None:
-    """Return why nodes rejected a job's pods, for the most common failure. Return None if no pod was rejected."""
+    """Return why nodes rejected a job's pods, or None if no pod was rejected.
+
+    If the pods were rejected for different reasons, describe the result that most pods share.
+    """
     failed = [job.tasks[uid] for uid in job.fit_errors if uid in job.tasks]
     if not failed:
         return None

@@ -1,6 +1,7 @@
-"""Workloads that have neither pods nor a PodGroup, because they are suspended or the API server refuses their pods.
+"""Lets answers cover workloads that have neither pods nor a PodGroup.
 
-The cluster state has no `Job` for such a workload, so answers use a temporary one that is in no queue or table.
+Such a workload is suspended, or the API server refuses its pods. The cluster state has no `Job` for it. So this module
+builds a temporary `Job`, which is not added to the cluster state.
 """
 
 from collections.abc import Container, Iterable, Iterator, Mapping
@@ -28,8 +29,8 @@ def podless(
 ) -> list[Job]:
     """Return a temporary job for each workload of this scheduler that has neither pods nor a PodGroup.
 
-    Only workloads whose state is in `states` count. The stopped vcjobs in `vcjobs` get a job too. A sharded scheduler
-    leaves out the workloads, since it does not see the pods of other shards.
+    Only workloads whose state is in `states` count. `vcjobs` are suspended or ended vcjobs from the API server, which
+    get a temporary job too. A sharded scheduler returns nothing, because a workload's pods may exist in another shard.
     """
     jobs, workloads = cache.cluster_state.jobs, cache.derived.workloads.by_uid
     found = {

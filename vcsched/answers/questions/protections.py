@@ -31,7 +31,11 @@ _EVICTIONS_HELP = (codes.NO_ROOM, codes.RESERVED, codes.LIMIT, codes.SHARE, code
 
 
 def protections(scheduler: Scheduler, job: Job, code: str) -> list[Why]:
-    """Return a note for each different protection of the job's possible victims."""
+    """Return notes on what protects less important pods from being evicted for the waiting `job`.
+
+    There is one note for each different protection, such as a queue that is not reclaimable. `code` is the code of the
+    reason why the job waits. The result is empty if evictions cannot help with that reason.
+    """
     if code not in _EVICTIONS_HELP or is_under_way(job) or not scheduler.configuration.may_evict:
         return []
     found: dict[str, Why] = {}
@@ -46,10 +50,10 @@ def protections(scheduler: Scheduler, job: Job, code: str) -> list[Why]:
 
 
 def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) -> Iterator[tuple[Job, Task]]:
-    """Yield the pods, with their jobs, that a waiting job could preempt by priority or reclaim by share.
+    """Yield (job, pod) for each pod that the waiting job of `demand` could preempt or reclaim if nothing protected it.
 
-    A pod counts only if it holds the waiting job's main resource. The action that would evict the pod must also be
-    configured.
+    A pod counts only if it holds the waiting job's main resource, and the action that would evict it is configured.
+    `is_at_limit` means that the job waits because of a capability. Only preemption in its own queue can help then.
     """
     job, borrowers = demand.job, scheduler.diagnoser.borrowers
     if job.queue is None or not (names := costliest_first(demand.needs.amounts)):

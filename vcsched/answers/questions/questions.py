@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 SLICE_S = 0.02
-"""After answering for so long, the session thread turns to events and to a session that is due."""
+"""How long the session thread answers questions before it returns to events and to a session that is due."""
 
 type Answer = Callable[[SchedulerCache, Scheduler, Mapping[str, Any]], Any]
 

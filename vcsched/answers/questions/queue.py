@@ -58,7 +58,10 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
 
 
 def protection_limit(cache: SchedulerCache, queue: Queue | None) -> float | None:
-    """Return the seconds of the protection limit that is in force in a queue; None if there is none."""
+    """Return the `vcsched.io/protection-limit` that applies to a queue, in seconds, or None if there is none.
+
+    It caps the minimum run time and the cooldown by which the queue's pods can delay their eviction.
+    """
     limit_s = protection_limit_s(queue, cache.cluster_state.queues)
     return limit_s if limit_s < math.inf else None
 
@@ -134,10 +137,12 @@ def offered_types(state: ClusterState, column: int) -> list[int]:
 
 
 def bounds(state: ClusterState, column: int) -> tuple[list[float], list[float]]:
-    """Return the guarantees and the capabilities of all queues for one resource, each indexed by queue row.
+    """Return two lists, indexed by queue row: the guarantee and the capability of each queue for the resource `column`.
 
-    A queue may also state amounts by GPU type. The guarantees by type are summed, and count if the sum is larger. The
-    sum of the capabilities by type is a limit only if every type has a capability.
+    For GPUs, a queue may also state amounts by GPU type:
+
+    - Its guarantee is the sum of its guarantees by type, if that exceeds its plain guarantee.
+    - Its capability is at most the sum of its capabilities by type, provided that it limits every type.
     """
     table, types, total = state.queue_table, offered_types(state, column), state.total("alloc")
     guarantee = np.maximum(table.guarantee[column], table.guarantee[types].sum(axis=0))
@@ -158,9 +163,11 @@ def _dealt(scheduler: Scheduler, queue: Queue) -> FloatArray | None:
 
 
 def _within_types(scheduler: Scheduler, queue: Queue, given: FloatArray) -> FloatArray:
-    """Cap a queue's share of all GPUs at the sum of its shares by GPU type, or at its guarantee if that is larger.
+    """Return a copy of a queue's deserved share `given`, with the total of GPUs reduced to what the queue can use.
 
-    `proportion` divides each resource separately, so the share of all GPUs includes types that the queue cannot use.
+    `proportion` divides the total of GPUs and each GPU type separately. So a queue's total can include GPUs of types
+    that its pods do not accept. The total is capped at the sum of the queue's shares by type, or at its guarantee if
+    that is larger.
     """
     state, cut = scheduler.cache.cluster_state, given.copy()
     for base, types in state.gpu_types.columns.of_base.items():

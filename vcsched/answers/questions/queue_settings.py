@@ -1,4 +1,4 @@
-"""The caps on users, time limits and idle times that are in force in a queue, and where each comes from."""
+"""Lists a queue's per-user caps, time limits and limits on idle GPU time, each with the queue that sets it."""
 
 from math import inf
 from typing import TYPE_CHECKING
@@ -17,7 +17,10 @@ if TYPE_CHECKING:
 
 
 def settings_of(queue: Queue | None, queues: Mapping[str, Queue]) -> list[Setting]:
-    """Return the settings in force. The caps of all ancestors apply, so a cap may be listed several times."""
+    """Return the caps on users, time limits and idle times that apply to a queue, each with the queue that sets it.
+
+    The caps of all ancestors apply together, so one kind of cap may be listed several times.
+    """
     found = [*_caps(lineage(queue, queues)), *_times(with_named_parents(queue, queues))]
     return [Setting(key.rpartition("/")[2], value, source.name) for key, value, source in found]
 

@@ -1,4 +1,4 @@
-"""All queues as a tree: what each holds, deserves, is guaranteed and may hold, in one resource."""
+"""Answers `vcsched queues`: the tree of queues, with each queue's usage, share, guarantee and limit of one resource."""
 
 import math
 from collections import Counter
@@ -96,7 +96,7 @@ def _tree(known: Mapping[str, Queue]) -> Iterator[tuple[Queue, int]]:
 
 
 def _pods(scheduler: Scheduler, queue: Queue) -> dict[str, str]:
-    """Return a queue's number of pods and its own pod limit, or an empty dict if it has no such limit."""
+    """Return the fields `pods` and `pod_limit` of a queue's row, or {} if the queue has no pod limit of its own."""
     own = [each for each in scheduler.cache.cluster_state.limits.over(queue.name) if each.queue == queue.name]
     if (limit := min([each.most[PODS] for each in own], default=math.inf)) == math.inf:
         return {}
@@ -107,9 +107,10 @@ def _pods(scheduler: Scheduler, queue: Queue) -> dict[str, str]:
 def _amounts(
     scheduler: Scheduler, queue: Queue, name: str, guarantee: float, limit: float, written: Callable[[float], str]
 ) -> dict[str, str]:
-    """Return a queue's amounts of one resource as readable text, without those that do not apply.
+    """Return the fields of a queue's row for the resource `name`, as text formatted by `written`.
 
-    `lent` is the unused part of the queue's share, and `borrowed` is what the queue holds beyond its share.
+    Fields that do not apply are left out. `lent` is the unused part of the queue's share, and `borrowed` is what the
+    queue holds beyond its share.
     """
     sums, column = scheduler.queue_statuses.held(queue), scheduler.cache.cluster_state.space.index[name]
     held = sums[column] if column < len(sums) else 0.0

@@ -1,8 +1,9 @@
-"""Completes the answers about a batch/v1 Job without pods: what the Job requests, and which ResourceQuota refuses the
-Job's pods.
+"""Completes the answers about a batch/v1 Job without pods: what the Job requests, and which ResourceQuota refuses its
+pods.
 
-The scheduler keeps no pod templates of Jobs, and may not read events. So the Job and the quotas of its namespace are
-read when the question is asked, outside the session thread. If that fails, the answer stays as it is.
+The scheduler keeps no pod templates of Jobs, and has no permission to read the Events that report a refusal. So the Job
+and the quotas of its namespace are read when the question is asked, outside the session thread. If that fails, the
+answer stays as it is.
 """
 
 import asyncio
@@ -95,7 +96,11 @@ class _Reader:
         return row | {field: row[field] | {"stage": QUOTA, "sentence": said} for field in fields}
 
     def _examine(self, key: str) -> tuple[Mapping[str, float], str]:
-        """Return what one pod of a Job requests, and a sentence if a quota refuses it."""
+        """Read the Job with the job key `key`. Return the requests of one of its pods, and why a ResourceQuota refuses
+        that pod.
+
+        The second value is "" if no quota does. Both are empty if the Job cannot be read.
+        """
         if (named := _KEY.fullmatch(key)) is None or not self._jobs_left:
             return {}, ""
         self._jobs_left -= 1
@@ -112,10 +117,10 @@ class _Reader:
             return {}, ""
 
     def _shortfall(self, namespace: str, pod: Pod) -> str:
-        """Return a sentence that names a ResourceQuota that refuses a pod, or "".
+        """Return a sentence that names the ResourceQuota that refuses a pod, or "" if none does.
 
-        The API server may still give the pod a default priority class or default requests. A quota counts only if it
-        applies regardless of those defaults.
+        `pod` comes from a template, and the API server may still add a default priority class or default requests. A
+        quota whose scopes depend on such defaults is ignored.
         """
         if namespace not in self._quotas:
             listed = self._get(f"{KINDS[ResourceQuota].path(namespace)}?resourceVersion=0")

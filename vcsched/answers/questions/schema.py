@@ -29,9 +29,10 @@ class Reason(Answer):
 
 
 class Trouble(Answer):
-    """A problem of a job that the scheduler does not cause, such as a crashing pod. `pod` names an affected pod, and
-    `task` is that pod's number in an array. If the sentence blames `failed_pods`, it consists of `before_failure`
-    followed by `failure_text`."""
+    """A problem of a job that the scheduler does not cause, such as a crashing pod. `stage` is its short code. `pod`
+    names an affected pod, and `task` is that pod's number in an array. If `sentence` blames the pods in `failedPods`,
+    its two halves are also given separately: `beforeFailure`, and `failureText` about those pods.
+    """
 
     stage: str
     sentence: str
@@ -70,8 +71,10 @@ class Examined(Answer):
 
 
 class Ahead(Answer):
-    """A waiting job's place in its queue: how many jobs wait before it, how many younger jobs have overtaken it, and an
-    example of each. `queues` lists the queues that are served first, each with its number of waiting jobs."""
+    """A waiting job's place in its queue. `waiting` counts the jobs that wait ahead of it, and `first` names the first
+    of them. `passed` counts the younger jobs that have overtaken it, and `last` names the youngest of them. `queues`
+    lists the queues that are served before the job's queue, each with its number of waiting jobs.
+    """
 
     waiting: int
     first: str
@@ -81,8 +84,9 @@ class Ahead(Answer):
 
 
 class Reservation(Answer, omit_defaults=True):
-    """The nodes that are reserved for a job, and in how many seconds they should be free, which may be a guess. A
-    reservation without nodes keeps only the job's part of a capability; an autoscaler is asked for the nodes later."""
+    """The nodes that are reserved for a job, and in how many seconds they should be free, which may be a guess. If
+    `nodes` is empty, only a part of the queue's capability is reserved, and an autoscaler is asked for nodes later.
+    """
 
     nodes: list[str]
     in_seconds: int
@@ -129,8 +133,9 @@ class Outside(Answer):
 
 class Prediction(Answer):
     """The simulated outcome for a job. `stopped` means that the simulation ran out of time, so the result is partial.
-    `domain` is the topology domain in which the job starts, if any. The hours measure the work that evicted pods
-    lose."""
+    `nodes` counts the job's pods by node, and `evicts` counts the evicted pods by job. `domain` is the topology domain
+    in which the job starts, if any. `gpuHoursLost` and `cpuHoursLost` measure the work that evicted pods lose.
+    """
 
     starts: bool
     stopped: bool
@@ -219,8 +224,9 @@ class AboutPod(Versioned, omit_defaults=True):
 
 class Waiting(Answer, omit_defaults=True):
     """A waiting job. An entry for a job that cannot be read has only the reason. `name` is the workload's name, if that
-    differs from the key. For a group without a PodGroup, `pods` counts the waiting pods. `placed` and `created` leave
-    out finished pods."""
+    differs from the key. If the job's pods have no PodGroup, `pods` lists the names of the waiting ones. `placed` and
+    `created` count pods, without the finished ones.
+    """
 
     pod_group: str
     why: Reason | None
@@ -322,9 +328,10 @@ class AboutNode(Versioned):
 
 
 class Share(Answer, omit_defaults=True):
-    """One row of `queues`: a queue, its depth in the tree, and its amounts. Empty fields are left out, and so is the
-    `state` Open. If the queue has a `pod_limit`, `pods` counts the pods under that limit. `protectionLimitSeconds` is
-    the protection limit in force."""
+    """One row of `queues`: a queue, its depth in the tree, and its amounts. Empty fields are left out, and so is
+    `state` if it is Open. If the queue has a `podLimit`, `pods` counts the pods that count against that limit.
+    `protectionLimitSeconds` is the `vcsched.io/protection-limit` that applies to the queue.
+    """
 
     name: str
     depth: int
@@ -401,9 +408,11 @@ class Compared(Versioned):
 
 
 class Ground(Answer):
-    """The basis of an estimated start: how many jobs of the same queue start earlier, how many pods end until then, and
-    how many of those pods have a known end. `timer` means that the job starts at a fixed time: when nodes reopen, when
-    it may evict, or when a broken gang's time is up."""
+    """The basis of a job's estimated start. `ahead` counts the jobs of the same queue that start earlier. `ended`
+    counts the pods that end before the job starts, and `known` says how many of them have a known end time. `timer`
+    means that the job starts at a fixed time: when nodes reopen, when the job may evict, or when a broken gang's time
+    to recover is up.
+    """
 
     ahead: int
     ended: int
@@ -412,12 +421,17 @@ class Ground(Answer):
 
 
 class Estimate(Versioned):
-    """The answer of `when`: the expected wait in seconds, with a lower and an upper bound. `held` says how many of the
-    earlier estimates were right. `reliable` is false if too little is known, or too many earlier estimates were wrong.
-    `domain` is the topology domain in which the job should start. `ahead` and `podGroup` are as in `explain`. If the
-    simulation ran out of time, `stoppedAtSeconds` says how far it got. If too little is known, `withinSeconds` is the
-    wait in case no pod of unknown run time ends. `needsAutoscaler` means that the start assumes new nodes, or is
-    unknown because it depends on the autoscaler."""
+    """The answer of `when`.
+
+    - `seconds`: the expected wait. `between` has its lower and upper bound.
+    - `held`: how many earlier estimates were right, and how many were checked.
+    - `reliable`: false if too few run times are known, or too many earlier estimates were wrong.
+    - `withinSeconds`: set if too few run times are known. It is the wait if only pods with known run times end.
+    - `stoppedAtSeconds`: how far the simulation got, if it ran out of time.
+    - `needsAutoscaler`: the start assumes new nodes, or is unknown because it depends on the autoscaler.
+    - `domain`: the topology domain in which the job should start.
+    - `ahead`, `podGroup`: as in `explain`.
+    """
 
     job: str
     started: bool
@@ -440,13 +454,22 @@ class Estimate(Versioned):
 
 
 class ListedJob(Answer):
-    """A job that is not over yet. `requests`: of all its pods, in the list's resource. `position`: its place
-    among the pending jobs of its queue, from 1. `startsInSeconds` is null where it cannot be estimated.
-    `startIsGuessed`: it may depend on assumed or learned run times. `progress`: as in `explain`.
-    `requestsKnown` is false where `requests` is 0 only because there are no pods to read it from.
-    `nodes`: the first 20 of `nodeCount`. `secondsLeft`: until the last running pod reaches its time limit, or the
-    limit of a waiting job; null without one. `needsAutoscaler`: the start assumes new nodes.
-    The command adds the last four fields from the history, to a job whose GPUs have readings."""
+    """A job that is not over yet, as `jobs` lists it.
+
+    - `requests`: what all its pods request of the list's resource.
+    - `requestsKnown`: false if `requests` is 0 only because the job has no pods yet.
+    - `position`: its place among the pending jobs of its queue, from 1.
+    - `startsInSeconds`: the estimated wait, or null if it cannot be estimated.
+    - `startIsGuessed`: the estimate may depend on assumed or learned run times.
+    - `needsAutoscaler`: the estimate assumes new nodes.
+    - `progress`: as in `explain`.
+    - `nodes`: the first 20 of its nodes. `nodeCount` counts all of them.
+    - `secondsLeft`: the time until its last running pod reaches its time limit. For a waiting job, it is the time
+      limit. It is null without a limit.
+
+    If the history has utilization readings of the job's GPUs, the command adds `measuredGpuHours`, `gpuUtilization`,
+    `idleGpuHours` and `idleWarning`.
+    """
 
     pod_group: str
     namespace: str
@@ -488,9 +511,10 @@ class JobList(Versioned):
 
 
 class NodeGroup(Answer):
-    """The nodes of one GPU type in one topology domain. `down` counts the nodes that take no pods, so nothing on them
-    is free. `idle` counts the nodes on which none of the first resource is used. `held` is the part of `free` that is
-    withheld for jobs that do not run yet."""
+    """The nodes of one GPU type in one topology domain. `down` counts the nodes that take no pods; their resources do
+    not count as `free`. `idle` counts the nodes on which the first of the answer's `resources`, usually GPUs, is
+    entirely unused. `held` is the part of `free` that is withheld for jobs that do not run yet.
+    """
 
     gpu_type: str
     domain: str
@@ -505,8 +529,9 @@ class NodeGroup(Answer):
 
 class Capacity(Versioned):
     """The answer of `nodes`. Its domains are the values of the node label `by`. `marked` groups nodes by their fault or
-    maintenance. `pool_types` lists the GPU types that an autoscaler's pools are known to have, and is None without an
-    autoscaler."""
+    maintenance. `poolTypes` lists the GPU types that an autoscaler's pools are known to have, and is null without an
+    autoscaler.
+    """
 
     by: str
     resources: list[str]

@@ -1,4 +1,4 @@
-"""What answers say about the state of a job, and what is wrong with it apart from scheduling.
+"""A job's state as answers show it, and the job's problems that do not come from scheduling, such as failed pods.
 
 `cache.gangs.job_states` decides the state, and `containers` adds what the kubelet reports.
 """
@@ -54,7 +54,11 @@ _ENDINGS = {
 
 
 def state_of(cache: SchedulerCache, job: Job) -> str:
-    """Return the state of a job. An array stays Running when some of its tasks have failed and have no retry left."""
+    """Return the state of a job, as answers show it.
+
+    It differs from `job_states.state_of` in one case. An array whose failed tasks have no retry left counts as Running
+    instead of Failing, because its other tasks go on.
+    """
     state = job_states.state_of(cache.cluster_state, job)
     if state == FAILING and (summary := _summary(cache, job)).progress and not _to_be_replaced(job, summary):
         return RUNNING
@@ -74,8 +78,8 @@ def count_live(cache: SchedulerCache, jobs: Iterable[Job]) -> int:
 def jobs_by_queue(cache: SchedulerCache, waiting: Iterable[Job]) -> Counter[str]:
     """Count the jobs that have not ended, by queue name.
 
-    `waiting` adds the waiting jobs that are missing from their queue's own list: jobs that the queue has not accepted,
-    and jobs without pods.
+    `waiting` has all waiting jobs. It is needed because some of them are not in `Queue.jobs`: jobs that their queue has
+    not accepted, and workloads without pods.
     """
     counts = Counter(job.queue_name for job in waiting if not job.attached)
     counts.update({name: count_live(cache, queue.jobs.values()) for name, queue in cache.cluster_state.queues.items()})
@@ -83,7 +87,7 @@ def jobs_by_queue(cache: SchedulerCache, waiting: Iterable[Job]) -> Counter[str]
 
 
 def progress_of(cache: SchedulerCache, job: Job) -> str:
-    """Return how many tasks of an array have ended; "" for any other job."""
+    """Return a text such as "2 of 6 tasks succeeded" for an array, and "" for any other job."""
     return _summary(cache, job).progress
 
 
@@ -192,9 +196,9 @@ def _newest(tasks: list[Task]) -> str:
 
 
 def _after_failure(name: str, failed: list[Task]) -> str:
-    """Return a clause that says whether failed pods are replaced, and otherwise what to do.
+    """Return the end of a sentence about the `failed` pods of a job: whether they are replaced, or else what to do.
 
-    A vcjob's policies are not known here.
+    `name` is the job's "kind/name". For a vcjob the text covers both cases, because its policies are not known here.
     """
     if name.startswith("vcjob/"):
         return (

@@ -14,8 +14,8 @@ if TYPE_CHECKING:
 def time_limit(cache: SchedulerCache, job: Job) -> str:
     """Return a sentence on how much of its queue's time limit a job has used.
 
-    For an array, describe the task with the least time left. Return "" unless the queue's limit is shorter than the
-    job's own.
+    For an array, describe the task with the least time left. Return "" if the queue sets no limit, or if the pods' own
+    `activeDeadlineSeconds` end them first.
     """
     now, runs = cache.clock(), cache.part(TimeLimits).runs_of(job)
     if stopped := [run for run in runs if run.is_stopped and len(runs) == 1]:
@@ -28,7 +28,7 @@ def time_limit(cache: SchedulerCache, job: Job) -> str:
 
 
 def above_maximum(cache: SchedulerCache, job: Job) -> str:
-    """Return a refusal if the pods of a job state a time limit above their queue's maximum, or else ""."""
+    """Return an error message if a job's `activeDeadlineSeconds` exceed its queue's maximum time limit, or else ""."""
     cache.part(TimeLimits).begin_session()
     times = cache.part(TimeLimits).times.get(job.queue_name)
     asked_s = max([task.pod.spec.active_deadline_seconds or 0 for task in job.tasks.values()], default=0)

@@ -1,8 +1,8 @@
-"""Supplies answers with data about vcjobs that the scheduler lacks.
+"""Fetches the data about vcjobs that answers need and the cluster state lacks.
 
 A vcjob that is suspended or has ended has no PodGroup, and the scheduler may not be watching vcjobs. The scheduler also
 keeps no pod templates of waiting vcjobs. So vcjobs are listed when a question needs them, outside the session thread.
-Without permission to list vcjobs, none is known.
+If RBAC forbids that, answers go without this data.
 """
 
 import asyncio
@@ -99,11 +99,14 @@ class _RawList(msgspec.Struct):
 
 
 def with_vcjobs(ask: Ask, read: Read) -> Ask:
-    """Wrap `ask` so that questions get extra arguments with vcjobs from the API server.
+    """Wrap the function `ask`, which asks the scheduler a question, so that it passes along vcjobs from the API server.
 
-    - `vcjobs`: for a list that includes suspended jobs, and for a question about a stopped vcjob.
-    - `waiting_vcjobs`: for the question "listing". A waiting vcjob may have no pods that show its user and time limit.
-    - `vcjob_manifests`: for a question about start times.
+    `read(path, timeout_s)` sends a GET request to the API server. Questions get these extra arguments:
+
+    - `vcjobs`: suspended or ended vcjobs, for a list that includes suspended jobs or a question about such a vcjob.
+    - `waiting_vcjobs`: vcjobs that do not run, for the question "listing". They may have no pods from which to read
+      their user and time limit.
+    - `vcjob_manifests`: the JSON of vcjobs that have not started, for a question about start times.
     """
 
     async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:

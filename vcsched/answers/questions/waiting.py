@@ -1,4 +1,4 @@
-"""Everything that waits, with one reason each: the answer to `explain` without a name."""
+"""Answers `explain` without a name: all waiting jobs, each with one reason."""
 
 from bisect import bisect_right
 from collections.abc import Collection, Container, Iterable, Mapping
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 MOST = 500
-"""The most waiting jobs that are listed, oldest first. Nobody reads more, and the answer delays the next session."""
+"""The most waiting jobs that an answer lists. The oldest jobs are chosen."""
 
 _CREATED = attrgetter("created")
 
@@ -55,7 +55,7 @@ def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
 def all_waiting(cache: SchedulerCache) -> list[Job]:
     """Return the jobs that wait for any reason, including a missing queue.
 
-    Every count of waiting jobs in an answer consists of these jobs and the PodGroups that `unreadable` returns.
+    Wherever an answer counts waiting jobs, it counts these jobs plus the PodGroups that `unreadable` returns.
     """
     jobs, pending = cache.cluster_state.jobs, cache.cluster_state.pending_jobs()
     held = [jobs[key] for key in cache.binder.held_binds.jobs() if key in jobs and key not in pending]
@@ -113,11 +113,9 @@ def listed(
 
 
 def _oldest(cache: SchedulerCache, jobs: Collection[Job], most: int) -> list[Job]:
-    """Return the `most` oldest jobs, ordered by submission time and key.
-
-    In a forked process, merely accessing an object copies the object's memory page. So only the jobs that the scheduler
-    has known longest are examined for their owners and keys.
-    """
+    """Return the `most` oldest jobs, ordered by submission time and key."""
+    # In a forked process, merely accessing an object copies its memory page. So first narrow the jobs down by their
+    # `created` time, and look up owners and keys only for the rest.
     by_age = sorted(jobs, key=_CREATED)
     if len(by_age) > most:
         last = _CREATED(by_age[most - 1])
@@ -140,10 +138,10 @@ def _line(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Waiting:
 
 
 def is_under_way(job: Job) -> bool:
-    """Return whether a job has started and does not wait for another start.
+    """Return whether a job has started, and does not have to start again.
 
-    `Job.has_started` counts finished pods towards the minimum. But a job with more pods to place, such as an array,
-    waits again while none of its pods has a node.
+    This differs from `Job.has_started`, which counts finished pods towards the minimum and so stays true. A job such as
+    an array is not under way while all its earlier pods have finished and its further pods have no node yet.
     """
     counts = job.counts
     return job.has_started() and (readiness.holding(counts) > 0 or readiness.valid(counts) == readiness.ready(counts))
@@ -173,7 +171,10 @@ def job_age(cache: SchedulerCache, job: Job) -> int | None:
 
 
 def submitted_at(cache: SchedulerCache, job: Job) -> float:
-    """Return the unix time of a job's creation. A batch/v1 Job can be much older than its pods and its PodGroup."""
+    """Return the unix time at which a job was submitted.
+
+    For a batch/v1 Job that is the Job's own creation, which can be much earlier than that of its pods and its PodGroup.
+    """
     owner = owner_of(cache.cluster_state, job)
     stamp = owner.metadata.creation_timestamp if owner is not None and owner.source == kinds.JOB.name else None
     if stamp is None and job.released and job.obj is not None:

@@ -1,8 +1,9 @@
 """Finds the jobs that are ahead of a waiting job, and the younger jobs that have overtaken it.
 
-Plugins order queues and jobs only within a session, so a session is opened in a forked process. A session serves the
-queues in rotation, but stays with a queue until one of the queue's jobs gets resources. So if another queue comes
-before the job's queue, all jobs of that other queue are ahead.
+Plugins order queues and jobs only within a session, so a session is opened in a forked process.
+
+If another queue comes before the job's queue, all waiting jobs of that queue count as ahead. A session does rotate
+between queues, but it moves on only when a job gets resources, so it may try all of those jobs first.
 """
 
 from collections.abc import Iterable, Mapping
@@ -24,10 +25,9 @@ if TYPE_CHECKING:
 
 
 def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Ahead | None:
-    """Count the jobs that are ahead of the job `args["key"]`, and the jobs that have overtaken it. Each count comes
-    with the name of one such job.
+    """Count the jobs that are ahead of the job `args["key"]`, and the jobs that have overtaken it.
 
-    Return None if the job does not wait. Call this only in a `Branch`.
+    Return None if the job does not wait. Call this only in a `Branch`, a forked copy of the scheduler.
     """
     job = cache.cluster_state.jobs.get(args["key"])
     return ahead_of(SimulatedCluster(cache, scheduler), job) if job is not None else None
@@ -66,15 +66,18 @@ def is_in_line(job: Job) -> bool:
 
 
 def in_line(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
-    """Return the jobs that have a position in their queue (`is_in_line`).
+    """Return those of `jobs` that wait for their start, and so have a position in their queue.
 
-    Leave out stopped or failing jobs that have no pod to place.
+    Unlike `is_in_line`, this leaves out stopped or failing jobs that have no pod to place.
     """
     return [job for job in jobs if is_in_line(job) and (job.pending or state_of(cache, job) == PENDING)]
 
 
 def _may_grow(ssn: Session, job: Job) -> bool:
-    """Return whether a job's queue may hold one more of the job's pods. If not, the job delays no other job."""
+    """Return whether the limits of a job's queue allow one more of the job's pods.
+
+    A job for which they do not cannot take resources, and so is not counted as ahead of jobs in other queues.
+    """
     return bool(job.pending) and ssn.allocatable(job.queue, next(iter(job.pending.values())))
 
 

@@ -1,4 +1,7 @@
-"""`kubectl apply` in a trial: new objects are created, and those that exist keep their identity and their pods."""
+"""Simulates `kubectl apply` of a manifest in a trial.
+
+New objects are created. Objects that already exist keep their uid and their pods.
+"""
 
 from collections import defaultdict
 from typing import TYPE_CHECKING
@@ -41,8 +44,8 @@ def apply(
 
     Return three values:
 
-    - the keys of the manifest's jobs, each mapped to the name to show or to "";
-    - a finished answer for each workload that has no pods;
+    - a dict with the key of each job in the manifest. The value is the name to show for a vcjob, and otherwise "";
+    - the `Planned` answer for each workload that gets no pods, and so needs no simulation;
     - the uids of the newly created pods.
     """
     state = cluster.cache.cluster_state
@@ -145,9 +148,9 @@ def _existing_pods(state: ClusterState, namespaces: set[str]) -> dict[tuple[str,
 
 
 def _is_existing_claim(state: ClusterState, obj: Object) -> bool:
-    """Return whether an object is a ResourceClaim that already exists.
+    """Return whether an object is a ResourceClaim that already exists in the cluster.
 
-    Such a claim keeps its devices, and its spec cannot change.
+    Such a claim is not applied, because its spec is immutable and it must keep its devices.
     """
     claim = state.part(Devices).claims.get(key_of(obj)) if isinstance(obj, ResourceClaim) else None
     return claim is not None and claim.exists
@@ -173,7 +176,10 @@ def _updated(state: ClusterState, obj: Object) -> Object:
 
 
 def _missing(entry: Entry, tasks: list[Task]) -> list[Object]:
-    """Return the pods that an existing workload gains. Raises `ManifestError` for any other change of its pods."""
+    """Return the pods that applying `entry` adds to a workload that already exists with the pods `tasks`.
+
+    Only scaling up can be simulated. Raises `ManifestError` if the manifest would change or remove existing pods.
+    """
     where = f"{entry.kind} {entry.name} exists"
     wanted = [obj for obj in entry.objects if isinstance(obj, Pod)]
     live = [task for task in tasks if task.status not in TERMINATED]
@@ -217,9 +223,10 @@ def _missing(entry: Entry, tasks: list[Task]) -> list[Object]:
 
 
 def _alike(wanted: Pod, found: Pod) -> bool:
-    """Return whether the pod `found` can have been created from the spec of `wanted`.
+    """Return whether the existing pod `found` has the containers, requests and node selector of the manifest's pod
+    `wanted`.
 
-    Admission may have added containers, requests and selectors.
+    `found` may have more of them, because admission may have added some.
     """
     containers = {container.name: container.resources.requests for container in found.spec.containers}
     try:
@@ -233,7 +240,10 @@ def _alike(wanted: Pod, found: Pod) -> bool:
 
 
 def _create(cluster: SimulatedCluster, entry: Entry, objects: list[Object]) -> list[Task]:
-    """Create the objects of an entry, and return the tasks of its pods."""
+    """Add `objects`, which come from the manifest entry `entry`, to the simulated cluster. Return the new pods' tasks.
+
+    Pods that the workload's controller would create only later are left out.
+    """
     state = cluster.cache.cluster_state
     objects = [obj for obj in objects if LATE not in obj.metadata.annotations]
     pods = [obj for obj in objects if isinstance(obj, Pod)]

@@ -19,7 +19,10 @@ class Arrays:
         self._created: Counter[str] = Counter()  # by the uid of the Job
 
     def next_task(self, ended: Pod) -> Pod | None:
-        """Return the pod that follows one which has ended; None if its Job has no further task or is stopped."""
+        """Return the pod for an array's next task, which its Job would create once the pod `ended` has ended.
+
+        Return None if the Job has no further task, or is stopped.
+        """
         uid = next((each.uid for each in ended.metadata.owner_references if each.controller), "")
         owner, now = self._cache.derived.workloads.owner(ended.metadata.namespace, uid), self._cache.clock()
         if owner is None or owner.summary is None or self._created[uid] >= owner.summary.later_tasks:

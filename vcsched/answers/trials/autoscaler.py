@@ -1,6 +1,7 @@
-"""The node autoscaler of a trial. It adds at once the nodes that jobs ask for, and removes none.
+"""Simulates the node autoscaler in a trial. It adds the nodes that jobs ask for at once, and removes none.
 
-It respects the limits of NodePools. Any other maximum is known only from the real autoscaler's refusals.
+It respects the limits of Karpenter's NodePools. Other maximum sizes, such as those of node groups, are inferred from
+the requests that the real autoscaler has refused.
 """
 
 from collections import Counter
@@ -48,8 +49,12 @@ _PURCHASES = 2  # for one attempt, because several jobs may count on the same fr
 _ANY = "new"  # the value of a label that the autoscaler is free to choose
 
 
-class _Order(NamedTuple):
-    """A request for nodes that meet `conditions`, for pods of one form. The autoscaler chooses the value of `label`."""
+class _NodeRequest(NamedTuple):
+    """A description of the nodes to add for pods of one `form`. The nodes' labels must meet `conditions`.
+
+    `label` is the node label of the topology domain that the nodes must share, or "". The autoscaler may choose its
+    value.
+    """
 
     form: Form
     conditions: tuple[Requirement, ...]
@@ -60,7 +65,7 @@ class _Order(NamedTuple):
         return {each.key: value for each in stated for value in each.values or [_ANY] if self.allows(each.key, value)}
 
     def labels_in(self, pool: NodePool) -> dict[str, str] | None:
-        """Return the labels of a new node of a pool, or None if the pool has no such nodes."""
+        """Return the labels of a node that `pool` adds for this request, or None if it cannot meet `conditions`."""
         labels = self.labels()
         for key, values in pool.labels.items():
             if allowed := [value for value in values if self.allows(key, value)]:
@@ -73,10 +78,13 @@ class _Order(NamedTuple):
         return all(each.accepts(value) for each in self.conditions if each.key == key)
 
 
-class _Offer(NamedTuple):
-    """The nodes that a node pool can add for an `_Order`.
+class _NodeType(NamedTuple):
+    """The type of node that one node pool can add for a `_NodeRequest`.
 
-    The new nodes are copies of the node `like`. If `like` is None, each pod gets a new node that is sized for that pod.
+    - `like`: an existing node, of which the new nodes are copies. If it is None, each pod gets a new node that is sized
+      for that pod.
+    - `holds`: how many of the pods fit on one new node.
+    - `size`: what one new node counts against the pool's limits.
     """
 
     pool: NodePool
@@ -100,14 +108,14 @@ class SimulatedAutoscaler:
         nodes = [node for node in cache.cluster_state.nodes_by_name.values() if cache.part(Autoscaler).may_remove(node)]
         self._bought = [node for node in nodes if not (outage_of(node) or is_leaving(node))]
         self._pools = cache.part(Autoscaler).found.pools or (NodePool(),)  # an idea may change them
-        self._offers: dict[_Order, list[_Offer]] = {}  # until the session ends
+        self._offers: dict[_NodeRequest, list[_NodeType]] = {}  # until the session ends
         self._added: dict[tuple[str, str], float] = {}  # in this session, by pool and resource
         self.objects: list[Object] = []
         self.has_bought = self._has_news = False
         self._refused = {
             state for _, state, _ in self._pending() if state.cause or state.refusal
         }  # by the real autoscaler
-        self._at_limits: dict[ScaleUp, _Order] = {}
+        self._at_limits: dict[ScaleUp, _NodeRequest] = {}
         self._rooms = Rooms()
         self._turns: Counter[Hashable] = Counter()  # by attempt
         self._headroom: dict[tuple[Form, str], float] = {}  # how much of a resource a full pool can still add
@@ -125,7 +133,7 @@ class SimulatedAutoscaler:
 
     def execute(self, ssn: Session) -> None:
         self.objects, self._has_news, self._offers, self._added = [], False, {}, {}
-        orders: dict[_Order, list[Task]] = {}
+        orders: dict[_NodeRequest, list[Task]] = {}
         for job, state, task in sorted(self._pending(), key=lambda each: not keeps_arrivals(each[0])):
             if self._asks(job, state):
                 self._answer(ssn, job, state, orders)
@@ -144,17 +152,21 @@ class SimulatedAutoscaler:
     def _asks(self, job: Job, state: ScaleUp) -> bool:
         return state.is_open and self._turns[_attempt(job, state)] <= _PURCHASES
 
-    def _answer(self, ssn: Session, job: Job, state: ScaleUp, orders: dict[_Order, list[Task]]) -> None:
-        """Add a job's pods that lack nodes to `orders`, or refuse the job's request if no nodes can be expected."""
+    def _answer(self, ssn: Session, job: Job, state: ScaleUp, orders: dict[_NodeRequest, list[Task]]) -> None:
+        """Handle one job's request for nodes.
+
+        Either add the job's pods that lack nodes to `orders`, or refuse the request as the real autoscaler probably
+        would.
+        """
         self._turns[_attempt(job, state)] += 1
         shortfall = Shortfall(ssn, job)
         main, room = shortfall.task, self._rooms.of(ssn, job, shortfall.task, state.label)
         fitting = state.fitting if state.is_ordered else int(room.free.get(state.domain, 0.0))
         lacking = [task for task in shortfall.needed if task.request is main.request][fitting:]
 
-        def order_of(task: Task) -> _Order:
+        def order_of(task: Task) -> _NodeRequest:
             further = shortfall.conditions(task, state.domain or _ANY)
-            choices = [_Order(task.form, (*own, *further), state.label) for own in terms_of(ssn, task) or [[]]]
+            choices = [_NodeRequest(task.form, (*own, *further), state.label) for own in terms_of(ssn, task) or [[]]]
             return next((order for order in choices if self._has_room(ssn, order, task)), choices[0])
 
         if self._asks(job, state) and self._grants(ssn, state, order_of(main), main, lacking):
@@ -175,10 +187,12 @@ class SimulatedAutoscaler:
         ssn.reconsider(job)
         ssn.committed()
 
-    def _grants(self, ssn: Session, state: ScaleUp, order: _Order, task: Task, lacking: list[Task]) -> bool:
-        """Return whether the autoscaler would add the nodes for an order.
+    def _grants(self, ssn: Session, state: ScaleUp, order: _NodeRequest, task: Task, lacking: list[Task]) -> bool:
+        """Return whether the real autoscaler would probably add nodes for the pods in `lacking`. `task` is a sample of
+        them.
 
-        Nodes that were not ordered before are deducted from the amount by which their pools can still grow.
+        If so, and the nodes are not already on their way, deduct the pods' request from the estimate of how much their
+        node pools can still grow.
         """
         if lacking and not self._has_room(ssn, order, task):
             return False
@@ -193,23 +207,25 @@ class SimulatedAutoscaler:
             self._headroom[pool] -= amount
         return bool(pools) or state not in self._refused
 
-    def _is_plausible(self, ssn: Session, order: _Order, task: Task) -> bool:
-        """Return whether the autoscaler adds nodes for a pod's main resource, and such nodes would fit the pod.
+    def _is_plausible(self, ssn: Session, order: _NodeRequest, task: Task) -> bool:
+        """Return whether the autoscaler is known to add nodes with a pod's main resource, and such a node would fit the
+        pod.
 
-        The nodes that were added before serve as evidence. Without any, new nodes are assumed to fit.
+        The size of new nodes is judged by the nodes that the autoscaler has added before. If there are none, the pod is
+        assumed to fit.
         """
         has_model = any(offer.like is not None for offer in self._offers_for(ssn, order, task))
         return ssn.part(Autoscaler).adds_nodes_for(task) and (has_model or not len(self._models(ssn, order, task)))
 
-    def _has_room(self, ssn: Session, order: _Order, task: Task) -> bool:
+    def _has_room(self, ssn: Session, order: _NodeRequest, task: Task) -> bool:
         return any(map(self._most_nodes, self._offers_for(ssn, order, task)))
 
-    def _most_nodes(self, offer: _Offer) -> float:
+    def _most_nodes(self, offer: _NodeType) -> float:
         left = {name: amount - self._added.get((offer.pool.name, name), 0.0) for name, amount in offer.unused.items()}
         return times_within(left, offer.size)
 
-    def _offers_for(self, ssn: Session, order: _Order, task: Task) -> list[_Offer]:
-        """Return what each node pool can add for an order, beginning with the pools whose node size is known."""
+    def _offers_for(self, ssn: Session, order: _NodeRequest, task: Task) -> list[_NodeType]:
+        """Return the types of node that the node pools can add for `order`. Copies of existing nodes come first."""
         if order not in self._offers:
             offers, models = [], self._models(ssn, order, task)
             for pool in pools_for(ssn.cluster_state, task):
@@ -218,16 +234,16 @@ class SimulatedAutoscaler:
                     like, holds = kind_for(self._cluster_state, task, own)
                     unused = unused_limits(ssn.cluster_state, pool, task)
                     if like is not None:
-                        offers.append(_Offer(pool, labels, like, holds, size_of(like), unused))
+                        offers.append(_NodeType(pool, labels, like, holds, size_of(like), unused))
                     if like is None or _may_fit_smaller_nodes(pool, task):
-                        offers.append(_Offer(pool, labels, None, 1, {**task.request.by_name, NODES: 1.0}, unused))
+                        offers.append(_NodeType(pool, labels, None, 1, {**task.request.by_name, NODES: 1.0}, unused))
             self._offers[order] = sorted(offers, key=lambda offer: offer.like is None)
         return self._offers[order]
 
-    def _models(self, ssn: Session, order: _Order, task: Task) -> IntArray:
-        """Return the rows of the real nodes that can serve as models for an order's new nodes.
+    def _models(self, ssn: Session, order: _NodeRequest, task: Task) -> IntArray:
+        """Return the rows of the existing nodes that can be copied to simulate the new nodes for `order`.
 
-        A model was added by the autoscaler, has the labels that the order requires, and offers the main resource of
+        Such a node was added by the autoscaler, has the labels that `order` requires, and has the main resource of
         `task`.
         """
         keys = {each.key for each in order.conditions} - {order.label}
@@ -235,8 +251,8 @@ class SimulatedAutoscaler:
         nodes = [node for node in self._bought if all(order.allows(key, node.labels.get(key)) for key in keys)]
         return np.array([node.row for node in nodes if offered[node.row]], np.int64)
 
-    def _buy(self, ssn: Session, order: _Order, tasks: list[Task]) -> None:
-        """Add nodes for as many of these pods as the limits allow."""
+    def _buy(self, ssn: Session, order: _NodeRequest, tasks: list[Task]) -> None:
+        """Add new nodes to `self.objects` for as many of `tasks` as the limits of the node pools allow."""
         task, pods, now = tasks[0], len(tasks), datetime.fromtimestamp(ssn.now, UTC)
         is_alone = ssn.one_per_node(task)
         for offer in self._offers_for(ssn, order, task):
@@ -257,10 +273,11 @@ class SimulatedAutoscaler:
 
 
 def _may_fit_smaller_nodes(pool: NodePool, task: Task) -> bool:
-    """Return whether a smaller instance type might still fit into what is left of a pool's limits.
+    """Return whether a pool that is near its limits might still add a node for a pod, by using a smaller instance type.
 
-    For a GPU pod, this is assumed only if the pool limits that GPU resource. The pod's CPU request says little about
-    how many CPUs a GPU node has.
+    The smallest such node is assumed to be as large as the pod's request. For a GPU pod, that is accepted only if the
+    pool limits the GPUs. A limit on CPUs cannot be judged, because a GPU node may have far more CPUs than the pod
+    requests.
     """
     resource = costliest_resource(task)
     return not has_one_size(pool) and (resource in pool.limits or not is_gpu(resource))

@@ -1,13 +1,14 @@
-"""Runs work in a branch: a short-lived fork of this process, in which anything may be tried.
+"""Runs work in a *branch*: a short-lived fork of the scheduler's process, which may change its state freely.
 
 Memory is copied on write, so forking takes a few milliseconds even in a large cluster. Nothing that a branch does can
-reach the cluster state, the API server or a later decision. A branch runs in parallel with the sessions. A branch
-shares the scheduler's container, so the branch gets limited memory, limited CPU time and a lower priority.
+reach the real cluster state, the API server or a later decision. A branch runs in parallel with the sessions, in the
+same container. To protect the sessions, it gets limited memory, limited CPU time and a lower priority.
 
-Only the forking thread exists in the branch, so a lock that another thread held at the fork stays locked there. A
-branch therefore takes no lock that existed before: it logs nothing, calls no extender, and gets a link and metrics of
-its own (`SimulatedCluster`). A test holds all locks of the process, and then asks every question that forks. If a
-custom plugin blocks on a lock of its own, only that question fails, when `Branch.answer` reaches its time limit.
+Only the forking thread exists in the branch, so a lock that another thread held at the fork stays locked there for
+ever. A branch therefore takes no lock that existed before: it logs nothing, calls no extender, and gets a link and
+metrics of its own (`SimulatedCluster`). A test checks this by holding all locks while it asks every question that
+forks. If a custom plugin blocks on a lock of its own, only that question fails, when `Branch.answer` reaches its time
+limit.
 """
 
 import ctypes
@@ -27,13 +28,13 @@ from typing import Any, NoReturn
 import msgspec
 
 MEMORY_BYTES = 512 << 20
-"""What a branch may allocate beyond what it inherits."""
+"""How much memory a forked process may allocate beyond what it inherits."""
 CPU_S = 30
 NICENESS = 5
-"""What a branch adds to the nice value that it inherits.
+"""The increment of a forked process's nice value, which gives sessions priority over simulations.
 
-On a shared core, a session then gets three quarters of the time beside a branch. It gets nine tenths beside a nested
-branch, where the long simulations of `when` and `helps` run.
+When both share a core, a session gets three quarters of the time. Against a fork of a fork, which runs the long
+simulations of `when` and `helps`, it gets nine tenths.
 """
 
 _END_WITH_PARENT = 1  # PR_SET_PDEATHSIG
@@ -108,16 +109,16 @@ class Branch:
 
 
 def report(so_far: Any) -> None:
-    """Send a partial answer to the process that waits for this branch. Outside a branch, do nothing."""
+    """Send a partial result from a forked `Branch` to its parent process. Outside a `Branch`, do nothing."""
     if _is_branch:
         _send((so_far, _PARTIAL, ""))
 
 
 def stop_after(work_s: float, so_far: Callable[[], Any]) -> None:
-    """Limit this branch to `work_s` seconds of CPU time. At the limit, the branch sends `so_far()` as its answer and
-    exits.
+    """Limit the current `Branch` (a forked process) to `work_s` more seconds of CPU time.
 
-    The limit is on CPU time rather than real time, so that a busy machine gets as far as an idle one.
+    At the limit, the process sends `so_far()` as its answer and exits. CPU time is used rather than real time, so that
+    a busy machine gets as far as an idle one.
     """
     signal.signal(signal.SIGPROF, lambda *_: _answer((so_far(), "", "")))
     signal.setitimer(signal.ITIMER_PROF, work_s)
@@ -153,7 +154,10 @@ def _run(work: Callable[[], Any], pipe: int) -> NoReturn:
 
 
 def _set_limits() -> None:
-    """Limit the CPU time of this branch and, on Linux, its memory. A branch of a branch gets no more memory."""
+    """Limit the CPU time of this forked process and, on Linux, its memory.
+
+    A limit is never raised, so a nested fork keeps the memory limit of its parent.
+    """
     too_long = None, "unusable", f"to try this out takes more than {CPU_S} s of CPU time"
     signal.signal(signal.SIGXCPU, lambda *_: _answer(too_long))
     _lower(resource.RLIMIT_CPU, CPU_S)

@@ -66,10 +66,11 @@ def arguments_of(plugin: str, registry: Registry) -> tuple[Argument, ...]:
 
 
 def as_meant(text: str, registry: Registry) -> Configuration:
-    """Parse a configuration for a trial.
+    """Parse a scheduler configuration for a trial, more strictly than the daemon does.
 
-    Raises `ValueError` if the daemon would refuse the text or ignore a part of it, since the trial would then answer
-    for another configuration. Findings that are only advice are accepted.
+    Raises `ValueError` if the daemon would refuse the text, and also if it would ignore a part, such as a misspelt key.
+    The trial would otherwise simulate a configuration that the user did not mean. Warnings that are only advice are
+    accepted.
     """
     report = check(text, registry)
     advice: set[Finding] = set()

@@ -10,7 +10,7 @@ Obj = dict[str, Any]
 
 
 class ManifestError(Exception):
-    """What is wrong with a manifest, in one line."""
+    """Raised for a manifest that is invalid or cannot be simulated. The message says why, in one line."""
 
 
 def default_spec(obj: Obj) -> None:
@@ -36,7 +36,10 @@ def check_weight(weight: int) -> None:
 
 
 def default_priority(spec: Obj, classes: Mapping[str, PriorityClass]) -> None:
-    """Fill in the priority of a pod, in place. `kube.workloads.defaults` has its other defaults."""
+    """Set `priority` in a pod's spec from the pod's PriorityClass or the default class, as admission does.
+
+    Raises `ManifestError` for an unknown class. `kube.workloads.defaults` fills in the pod's other defaults.
+    """
     if name := spec.get("priorityClassName"):
         if name not in classes:
             raise ManifestError(f"there is no PriorityClass {name}")

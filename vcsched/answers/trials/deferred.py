@@ -1,4 +1,8 @@
-"""Gives deferred Jobs and vcjobs their pods in a branch, so that answers know their requests and can predict starts."""
+"""Creates, in a simulation only, the pods of waiting jobs that have none yet.
+
+Those are Jobs that are suspended until their dependencies have ended, and vcjobs that are not admitted yet. With pods,
+answers can show their requests and predict their starts.
+"""
 
 from contextlib import suppress
 from itertools import islice
@@ -28,9 +32,9 @@ if TYPE_CHECKING:
 
 
 def add_deferred_pods(cache: SchedulerCache, scheduler: Scheduler, namespace: str) -> None:
-    """Create the pods of the deferred Jobs in a simulation: at most `MOST_PODS`, beginning with those of `namespace`.
+    """Create, in a simulation, the pods of the Jobs that are suspended until their dependencies have ended.
 
-    The pods still wait for their Jobs' dependencies.
+    The pods still wait for those dependencies. At most `MOST_PODS` are created, beginning with the Jobs of `namespace`.
     """
     waiting, objects = cache.part(Dependencies).waiting, list[Object]()
     for job in [job for each in sorted(waiting, key=lambda each: each != namespace) for job in waiting[each]]:
@@ -44,11 +48,11 @@ def add_deferred_pods(cache: SchedulerCache, scheduler: Scheduler, namespace: st
 
 
 def vcjob_pods(cache: SchedulerCache, args: Mapping[str, Any], first: str = "") -> list[Inbound]:
-    """Return events that create the pods of vcjobs that wait only for admission. The vcjobs come from
-    `args["vcjob_manifests"]`.
+    """Return watch events that create the pods of the vcjobs that wait only for admission, for use in a simulation.
 
-    At most `MOST_PODS` pods are created, beginning with the pods of the PodGroup `first`. A job that a ResourceQuota
-    refuses gets no pods, because existing pods are assumed to have passed the quota.
+    The vcjobs come from `args["vcjob_manifests"]`. At most `MOST_PODS` pods are created, beginning with those of the
+    PodGroup `first`. A job that a ResourceQuota refuses gets no pods: the scheduler assumes that existing pods have
+    passed the quota, and would wrongly start the job.
     """
     manifests, pods = args.get("vcjob_manifests", {}), list[Object]()
     for key in sorted(manifests, key=lambda key: key != first):
@@ -66,7 +70,7 @@ def awaits_quota(job: Job) -> bool:
 
 
 def _pods_of_vcjob(cache: SchedulerCache, job: Job, manifest: bytes, most: int) -> list[Object]:
-    """Return the pods that a vcjob gets at its admission, or none if they are more than `most`."""
+    """Return the pods that a vcjob gets when it is admitted, or [] if there would be more than `most`."""
     assert job.obj is not None
     classes, created = cache.cluster_state.priority_classes, job.obj.metadata.creation_timestamp
     made = made_of(msgspec.json.decode(manifest), classes)

@@ -1,4 +1,7 @@
-"""Ideas for a gang that must fit one topology domain: more nodes in one domain, or fewer jobs in one domain."""
+"""Suggests changes that might start a gang that must fit into one topology domain.
+
+A change either adds nodes to one domain, or ends other jobs in one domain.
+"""
 
 import math
 from collections import defaultdict
@@ -26,13 +29,14 @@ if TYPE_CHECKING:
     from vcsched.topology.layout import Constraint, GangPart
 
 MOST_JOBS = 4
-"""Ending more jobs than this is no small change."""
+"""The most jobs that one suggestion may end."""
 
 
 class DomainIdeas:
-    """Suggests changes that let a gang or sub-group meet a hard topology constraint.
+    """Suggests changes that let a gang, sub-group or segment (`part`) meet its hard topology constraint.
 
-    It considers the domains with the most free slots. A slot is the resources for one of the job's pods.
+    `needed` has the pods of `part` that must still be placed. The domains into which the most of those pods fit now are
+    considered first.
     """
 
     def __init__(self, state: ClusterState, job: Job, part: GangPart, needed: list[Task]) -> None:
@@ -47,7 +51,7 @@ class DomainIdeas:
         self._domains = sorted(domains.values(), key=lambda each: (-self._free[each.index], each.index))
 
     def more_nodes(self) -> Iterator[Idea]:
-        """Yield ideas that add nodes to the domain that is closest to fitting the pods."""
+        """Yield suggestions to add nodes to the domain that is closest to fitting the waiting pods."""
         for domain in self._domains[: ALTERNATIVES**2]:
             like, holds = kind_for(self._state, self._needed[0], domain.rows)
             if like is not None:
@@ -57,9 +61,9 @@ class DomainIdeas:
                 return
 
     def others_gone(self, hidden: Container[str]) -> Iterator[Idea]:
-        """Yield ideas that end other jobs of the queue, so that the pods fit into one domain.
+        """Yield suggestions to end other jobs of the same queue, so that the waiting pods fit into one domain.
 
-        Ideas that end fewer jobs come first.
+        Suggestions that end fewer jobs come first. Jobs in `hidden` namespaces are not named.
         """
         found = [(jobs, each) for each in self._domains[: ALTERNATIVES**2] if (jobs := self._in_the_way(each))]
         for jobs, domain in sorted(found, key=lambda pair: len(pair[0]))[:ALTERNATIVES]:
@@ -74,7 +78,10 @@ class DomainIdeas:
         return slots
 
     def _copies(self, like: Node, count: int) -> list[Object]:
-        """Return copies of a node and, if HyperNodes define the domains, its HyperNode with the copies as members."""
+        """Return the objects that add `count` copies of the node `like` to that node's domain.
+
+        If HyperNodes define the domains, the result includes the node's HyperNode, with the copies as further members.
+        """
         copies = copies_of(like, count)
         if self._constraint.key != HYPERNODES:
             return copies
@@ -86,9 +93,9 @@ class DomainIdeas:
         return [*copies, replace(obj, spec=replace(obj.spec, members=(*obj.spec.members, *added)))]
 
     def _in_the_way(self, domain: Domain) -> list[Job]:
-        """Return a small set of the queue's jobs whose end would let the pods fit into a domain.
+        """Return a few jobs of the same queue whose end would let the waiting pods fit into `domain`.
 
-        The result is empty if there is no such set.
+        The jobs are chosen greedily. The result is empty if `MOST_JOBS` jobs are not enough.
         """
         idle = self._idle[:, domain.rows].copy()
         held: dict[Job, list[tuple[int, Task]]] = defaultdict(list)

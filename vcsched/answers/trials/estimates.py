@@ -22,7 +22,10 @@ if TYPE_CHECKING:
 
 REMEMBERED = 100
 ENOUGH, WELL = 5, 0.8
-"""Once `ENOUGH` estimates were checked, new ones count as reliable only while the fraction `WELL` was right."""
+"""`WELL` is the fraction of earlier estimates that must have been right for a new estimate to count as reliable.
+
+The rule applies once `ENOUGH` estimates have been checked.
+"""
 SLACK_S = 60.0
 
 

@@ -1,6 +1,6 @@
-"""The PodGroup that a PodGroup controller creates for the plain pods of a manifest (spec 08 §1).
+"""Simulates the PodGroup that a PodGroup controller creates for a manifest's pods that name none (spec 08 §1).
 
-That PodGroup changes the outcome of a trial. The PodGroup's `minResources` must be admitted. The gang's minimum may
+A trial needs that PodGroup because it can change the outcome. Its `minResources` must pass admission. Its minimum may
 come from the pods' owner, and is at most the owner's number of replicas.
 """
 
@@ -19,9 +19,10 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
 
 _BUILT_IN = ("v1", "apps/v1", "batch/v1")
-"""The API versions for which the PodGroup is generated.
+"""The API versions of the workloads for which a trial generates a PodGroup.
 
-For other kinds, a trial leaves out the intermediate Jobs and StatefulSets by which the controller would group the pods.
+The pods of other workloads, such as a JobSet, would be grouped by their intermediate Jobs or StatefulSets, which a
+trial does not create.
 """
 _INHERITED_FROM = ("Deployment", "ReplicaSet", "StatefulSet", "Job")
 

@@ -1,7 +1,7 @@
-"""Ideas: small changes that might let a waiting job start. This module proposes them, and `outcome` tests them.
+"""Proposes *ideas*: small changes that might let a waiting job start. The module `outcome` tests them in simulations.
 
-They are ordered as a user would want to hear them: first what the user can change, then what costs nobody anything, and
-last what takes resources from others.
+The ideas are ordered as a user would want to hear them: first what the user can change, then what costs nobody
+anything, and last what takes resources from others.
 """
 
 import math
@@ -41,17 +41,17 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 MOST_NODES = 64
-"""The most nodes that an idea may add."""
+"""The most nodes that a suggested change may add."""
 SPARE_NODES = 2
-"""An idea adds at most twice the nodes that the job itself needs, plus this many."""
+"""A suggested change adds at most twice the nodes that the job itself needs, plus this many."""
 ALTERNATIVES = 3
-"""How many jobs or domains are tried for one idea."""
+"""How many different jobs, nodes or domains are tried for one type of suggestion, such as "wait for job X to end"."""
 FAR = 2.0
-"""An idea raises a queue's share by at most this multiple of what the job requests."""
+"""A suggested change raises a queue's capability or share by at most this multiple of what the job requests."""
 ENOUGH = 500
 """The most nodes that are sampled for taints."""
 _FIELDS = {"capability": "the capability", "deserved": "spec.deserved"}
-"""The fields of a queue that an idea may raise, and what the advice calls them."""
+"""The fields of a queue that a suggestion may raise, each with the words that the suggestion uses for it."""
 
 
 class Idea(NamedTuple):
@@ -73,9 +73,9 @@ class Idea(NamedTuple):
 
 
 def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Iterable[Idea]]:
-    """Yield groups of ideas that change the job, change the job's queue, or uncordon nodes.
+    """Yield groups of suggestions that might start a job by changing the job, changing its queue, or uncordoning nodes.
 
-    The ideas in one group are alternatives. The first idea of a group that works becomes the advice.
+    The suggestions in one group are alternatives. Only the first one that works is shown to the user.
     """
     if needed := needed_by(job):
         yield from ([idea] for idea in _other_nodes(cluster_state, job, needed[0]))
@@ -85,9 +85,9 @@ def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Iterable[Idea]]:
 
 
 def ideas_of_capacity(cluster_state: ClusterState, job: Job, hidden: Container[str]) -> Iterator[Iterable[Idea]]:
-    """Yield two groups of alternative ideas: adding nodes, and waiting for another job to end.
+    """Yield two groups of suggestions that might start a job: adding nodes, and waiting for another job to end.
 
-    Jobs in `hidden` namespaces are not named.
+    The suggestions in one group are alternatives. Jobs in `hidden` namespaces are not named.
     """
     if needed := needed_by(job):
         without_room = [task for task in needed if task.attempt is None] or needed
@@ -106,7 +106,8 @@ def needed_by(job: Job) -> list[Task]:
 def any_number(job: Job) -> list[Inbound]:
     """Return events that lower a job's minimum to 1, so that a simulation shows how many of its pods fit.
 
-    Return no events if the minimum involves more than `minMember`, or if the pods are ranks that need each other.
+    Return no events if a lower `minMember` cannot be suggested. That is so if the pods are ranks that need each other,
+    or if the minimum involves more than `minMember`, as for a derived gang or with minimums by role.
     """
     if job.obj is None or job.derived is not None or job.role_minimum or job.min_available < 2:
         return []
@@ -117,7 +118,7 @@ def any_number(job: Job) -> list[Inbound]:
 
 
 def fewer_pods(job: Job, fits: int) -> Iterator[Idea]:
-    """Yield ideas that lower a job's `minMember` to `fits`, the number of its pods that are known to fit."""
+    """Yield suggestions to lower a job's `minMember` to `fits`, the number of its pods that are known to fit."""
     assert job.obj is not None
     text, spec = f"minMember {fits:,} instead of {job.min_available:,}", replace(job.obj.spec, min_member=fits)
     yield Idea(text, upserts([replace(job.obj, spec=spec)]))
@@ -127,10 +128,10 @@ def fewer_pods(job: Job, fits: int) -> Iterator[Idea]:
 
 
 def _shorter(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea]:
-    """Yield the idea of a time limit that ends the job before a maintenance, with a minute to spare for resubmitting.
+    """Yield the suggestion to resubmit a job with a time limit that ends a minute before an upcoming node maintenance.
 
-    Services and interactive sessions get no such idea. They are not meant to end, and the API server refuses a deadline
-    in the template of a Deployment or StatefulSet.
+    Services and interactive sessions get no such suggestion. They are not meant to end, and the API server refuses a
+    deadline in the template of a Deployment or StatefulSet.
     """
     minutes = int(cluster_state.part(NodeHealth).allowed_s(task) // 60) - 1
     if minutes > 0 and task.work_kind not in (SERVICE, INTERACTIVE):
@@ -139,7 +140,9 @@ def _shorter(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea
 
 
 def _other_nodes(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea]:
-    """Yield ideas that let a job's pods use more nodes: remove the node selector or affinity, or tolerate a taint."""
+    """Yield suggestions that let a job's pods use more nodes: remove the node selector or affinity, or tolerate a
+    taint.
+    """
     spec = task.pod.spec
     if spec.node_selector:
         wanted = ", ".join(f"{key}={value}" for key, value in sorted(spec.node_selector.items()))
@@ -172,7 +175,7 @@ def _pods(job: Job, **changes: object) -> list[Inbound]:
 
 
 def _uncordoned(cluster_state: ClusterState) -> Iterator[Idea]:
-    """Yield ideas that uncordon one of the first few cordoned nodes, and then all of them."""
+    """Yield suggestions to uncordon a single node, for the first few cordoned nodes, and then to uncordon all nodes."""
     nodes = []
     for node in cluster_state.nodes_by_name.values():
         if node.obj.spec.unschedulable:
@@ -185,11 +188,12 @@ def _uncordoned(cluster_state: ClusterState) -> Iterator[Idea]:
 
 
 def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task], field: str) -> Iterable[Idea]:
-    """Return ideas that raise `field` (capability or deserved) of the job's queue and its ancestors.
+    """Return suggestions to raise `field` (capability or deserved) of a job's queue and its ancestors, so that `needed`
+    fits.
 
-    If the pods accept several GPU types, there is an idea for each type and an idea for all types together. The first
-    ideas ignore the minimum resources of other admitted jobs, which count only at admission. Later ideas include those
-    resources.
+    If the pods accept several GPU types, there is a suggestion for each type, and one for all types together. Smaller
+    raises come first, which count only what the queues hold now. Larger raises follow, which also cover the
+    `minResources` of other admitted jobs, because admission counts those.
     """
     names, typed = cluster_state.space.names, cluster_state.gpu_types.columns.typed
     confined = {names[c]: n for c, n in total_of([task.request for task in needed]).items() if c in typed}
@@ -208,9 +212,11 @@ def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task], field
 def _short(
     cluster_state: ClusterState, job: Job, wanted: dict[str, float], field: str, *, with_admitted: bool
 ) -> dict[Queue, dict[str, float]]:
-    """Return by how much `field` of the job's queue and of each ancestor must rise to allow `wanted`.
+    """Return by how much `field` (capability or deserved) must rise so that a job's queue can also hold the amounts
+    `wanted`.
 
-    Return nothing if a raise would exceed `FAR` times the request.
+    The result has the missing amounts for the queue and each ancestor that falls short. It is empty if an amount
+    exceeds `FAR` times the request. With `with_admitted`, the `minResources` of other admitted jobs count as held.
     """
     assert job.queue is not None
     found = {}
@@ -229,16 +235,20 @@ def _short(
 
 
 def _limits(queue: Queue, field: str) -> dict[str, float]:
-    """Return the amounts that a field of a queue's spec states. An amount of 0 for CPU or memory means no limit."""
+    """Return the amounts in a queue's `spec.capability` or `spec.deserved`, as `field` says.
+
+    An amount of 0 for CPU or memory means no limit, and is left out.
+    """
     stated = resources.amounts(getattr(queue.obj.spec, field) or {})
     return {name: n for name, n in stated.items() if n or name not in (resources.CPU, resources.MEMORY)}
 
 
 def _raised(job: Job, short: dict[Queue, dict[str, float]], field: str, steps: dict[str, float]) -> Idea:
-    """Return the idea that raises `field` of some queues. `short` has the amounts to add, by queue.
+    """Return the suggestion to raise `field` (capability or deserved) of some queues. `short` has the amounts to add,
+    by queue.
 
-    `steps` has the request of one pod for each GPU type that the gang's pods can choose from. Perhaps only some of the
-    pods need a given type. So `Idea.lowered` can reduce the raise by one pod's request at a time.
+    If a gang's pods can choose among GPU types, the full raise for one type may be more than the gang needs. For each
+    such type, `steps` has the request of one pod. `Idea.lowered` reduces the raise in steps of that size.
     """
     raised: list[Object] = []
     said = []
@@ -286,17 +296,22 @@ def _held(cluster_state: ClusterState, queue: Queue, job: Job, *, with_admitted:
 
 
 def _more_nodes(cluster_state: ClusterState, needed: list[Task]) -> Iterator[Idea]:
-    """Yield ideas that add copies of the smallest node that, when empty, fits the first of the `needed` pods."""
+    """Yield suggestions to add nodes for the pods in `needed`.
+
+    The new nodes are copies of the smallest existing node on which the first of the pods would fit if the node were
+    empty.
+    """
     like, holds = kind_for(cluster_state, needed[0], np.arange(cluster_state.nodes.n))
     if like is not None:
         yield from more_nodes_like(like, math.ceil(len(needed) / holds), partial(copies_of, like))
 
 
 def more_nodes_like(like: Node, estimate: int, added: Callable[[int], list[Object]], where: str = "") -> Iterator[Idea]:
-    """Yield ideas that add more and more copies of the node `like`.
+    """Yield suggestions to add copies of the node `like`, beginning with `estimate` copies and doubling the number.
 
-    The job itself needs about `estimate` nodes, but jobs that are ahead may take the first new nodes. `added(count)`
-    returns the objects to create for `count` nodes.
+    `estimate` is about what the job itself needs. More may be needed, because jobs that are ahead may take the first
+    new nodes. `added(count)` returns the objects to create for `count` nodes. `where` is appended to the suggestion's
+    text.
     """
 
     def of(count: int) -> Idea:
@@ -311,9 +326,9 @@ def more_nodes_like(like: Node, estimate: int, added: Callable[[int], list[Objec
 
 
 def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidden: Container[str]) -> Iterator[Idea]:
-    """Yield ideas that each end one other job of the queue.
+    """Yield suggestions to wait for one other job of the same queue to end.
 
-    The candidates are the smallest jobs that hold as much as the pods in `needed` request.
+    The candidates are the smallest jobs that hold at least as much as the pods in `needed` request.
     """
     assert job.queue is not None
     plain = total_by_name([task.request.without_types() for task in needed])
@@ -340,7 +355,7 @@ def can_end(job: Job) -> bool:
 
 
 def ended(jobs: list[Job], hidden: Container[str]) -> Idea:
-    """Return the idea that these jobs are deleted."""
+    """Return the suggestion to wait until `jobs` have ended. The simulation deletes their pods and PodGroups."""
     gone: list[Inbound] = [Deleted(Pod, task.key, task.uid) for job in jobs for task in job.tasks.values()]
     gone += [Deleted(PodGroup, job.key, job.uid) for job in jobs if job.obj is not None and job.derived is None]
     return Idea(f"wait for {', '.join(shown(called(job), hidden) for job in jobs)} to end", gone, "room")

@@ -54,12 +54,17 @@ if TYPE_CHECKING:
 MOST = 2_000
 MOST_NODES = 20
 ESTIMATE_S = 3.0
-"""The CPU time for one simulation.
+"""The CPU time for one simulation of the start times in a job list.
 
-Jobs that have not started by then get no estimate. For `when`, the simulation may take up to `COURSE_S`.
+A job gets no estimate if the simulation has not reached its start by then. For the command `when`, the simulation may
+go on for up to `COURSE_S`.
 """
 CONFIRM_S = 0.5
-"""The CPU time for the simulation with stated run times only, when it merely confirms that a start is not a guess."""
+"""The CPU time for the extra simulation in which only pods with stated run times end.
+
+This short limit applies once enough run times have been learned. The extra simulation then only serves to mark some
+estimates as certain.
+"""
 
 
 class Start(NamedTuple):
@@ -92,8 +97,8 @@ def forecast(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
 def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList | None:
     """Return the jobs that match `namespace`, `queue`, `selector` and `state` in `args`.
 
-    Pending jobs come first, by queue and position. With `args["waiting"]`, choose from the jobs that `explain` lists.
-    Return None if no job matches and the queue does not exist.
+    Pending jobs come first, by queue and position. With `args["waiting"]`, list only waiting jobs, as `explain` does.
+    With `args["start"]`, also estimate start times. Return None if no job matches and the queue does not exist.
     """
     until = time.monotonic() + COURSE_S
     namespace, queue, state = (args.get(name, "") for name in ("namespace", "queue", "state"))
@@ -139,7 +144,10 @@ def _all(cache: SchedulerCache, args: Mapping[str, Any]) -> list[Job]:
 
 
 def _is_listed(cache: SchedulerCache, job: Job, wanted: str) -> bool:
-    """Return whether a job has not ended and is in the `wanted` state. `Running` covers all states after the start."""
+    """Return whether `vcsched jobs` lists a job: the job has not ended, and is in the `wanted` state.
+
+    A `wanted` of "" matches any state, and "Running" matches all states after the job's start.
+    """
     state = state_of(cache, job)
     if not readiness.holding(job.counts) and (
         state in ENDED or (state == PENDING and job.tasks and not job.is_waiting())
@@ -254,7 +262,11 @@ def _seconds_left(cache: SchedulerCache, tasks: list[Task]) -> int | None:
 def _estimate(
     cluster: SimulatedCluster, pending: Iterable[Job], deadlines: Mapping[str, float], until: float
 ) -> dict[Job, Start]:
-    """Simulate the future and return the jobs' expected starts, as far as known or learned run times support them."""
+    """Simulate the future, and return the expected start of each `pending` job for which there is an estimate.
+
+    A start that depends on guessed run times is left out until enough jobs have ended to learn from. The simulation
+    gets `ESTIMATE_S` of CPU time, and may go on until the monotonic time `until`.
+    """
     if cluster.scheduler.diagnoser.outage is not None:
         return {}
     in_queues = [job for job in pending if job.tasks and (job.attached or job.awaited)]

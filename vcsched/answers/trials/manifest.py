@@ -1,4 +1,4 @@
-"""A manifest as the scheduler would see it: its objects, and the pods that controllers would create for them."""
+"""Reads the manifest of `plan -f` into the objects that the scheduler would see, including its workloads' pods."""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -69,10 +69,11 @@ MOST_BYTES = 64 << 20
 
 @dataclass(slots=True)
 class Entry:
-    """One object of a manifest.
+    """One object of a manifest, with the objects that result from applying it.
 
-    - `objects`: the object itself, or the objects that its controller creates.
-    - `sample_pod`: one of the object's pods, including the fields that the scheduler does not use.
+    - `given`: the object as it is written in the manifest.
+    - `objects`: what the scheduler would see: the object itself, or the pods and PodGroup that its controller creates.
+    - `sample_pod`: the JSON of one of those pods, including the fields that the scheduler does not use.
     """
 
     given: Obj
@@ -210,7 +211,10 @@ def _entries(
 
 
 def _expanded(entries: list[Entry], classes: Mapping[str, PriorityClass]) -> list[list[bytes]]:
-    """Return the objects of each entry as JSON. Raises `ManifestError` beyond `MOST_PODS` or `MOST_BYTES`."""
+    """Return, for each manifest entry, the JSON of the objects that result from it, such as a Job and its pods.
+
+    Raises `ManifestError` if they exceed `MOST_PODS` or `MOST_BYTES` in total.
+    """
     found: list[list[bytes]] = []
     count = size = 0
     for entry in entries:
@@ -238,7 +242,10 @@ def _created(entry: Entry, classes: Mapping[str, PriorityClass]) -> Iterator[Obj
 def stored(
     obj: Obj, schedulers: tuple[str, ...], classes: Mapping[str, PriorityClass], rules: AdmissionRules
 ) -> Object:
-    """Return an object as the API server would store it."""
+    """Return an object of a manifest as the scheduler would receive it: with the API server's defaults, and decoded.
+
+    Raises `ManifestError` for an invalid object, and for a pod whose scheduler name is not in `schedulers`.
+    """
     obj["metadata"] |= {"creationTimestamp": datetime.now(UTC).isoformat(), "resourceVersion": ""}
     if (source := kinds.BY_KIND.get(_kind(obj))) is not None:
         return kinds.read(source, obj["apiVersion"], msgspec.json.encode(obj))

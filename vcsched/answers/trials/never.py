@@ -22,9 +22,9 @@ if TYPE_CHECKING:
 
 
 def never(scheduler: Scheduler, job: Job) -> str:
-    """Return why a job could not start even in an empty cluster, or "".
+    """Return why a job could not start even in an empty cluster, or "" if no such reason is found.
 
-    Amounts are checked only if all its pods are pending and identical.
+    The job's size is compared with queue limits and nodes only if all its pods are pending and identical.
     """
     if job.awaited is not None and job.queue_name in scheduler.cache.cluster_state.queues:
         return job.denial

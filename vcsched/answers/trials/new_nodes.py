@@ -42,10 +42,12 @@ def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[N
 
 
 def unused_limits(state: ClusterState, pool: NodePool, task: Task) -> dict[str, float]:
-    """Return how much of each limit of a node pool is still available for a pod's nodes.
+    """Return how much of each limit of a node pool is still available for new nodes for the pod `task`.
 
-    Two kinds of nodes do not count against the limits: empty nodes that do not suit the pod, since the autoscaler would
-    remove them, and booting nodes, since a trial adds them again.
+    Two kinds of existing nodes do not count against the limits:
+
+    - empty nodes that do not suit the pod, since the autoscaler would remove them;
+    - nodes that are still booting, since a trial adds simulated nodes in their place.
     """
     unused = limits_of(pool)
     for row in rows_of(state, pool).tolist() if unused else ():

@@ -38,9 +38,9 @@ if TYPE_CHECKING:
 SESSIONS = 4
 """The most sessions that a trial runs. A job needs three to be admitted, to evict others and to be placed."""
 TRIAL_S = 10.0
-"""How long one idea is tried, so that a slow one leaves time for the others."""
+"""How long one suggested change is simulated, so that a slow simulation leaves time for the other changes."""
 ALL_S = 30.0
-"""How long all ideas are tried together. This and `TRIAL_S` are real time, because a client waits."""
+"""How long all suggested changes are simulated in total. This and `TRIAL_S` are real time, because a client waits."""
 
 
 def outcome(cluster: SimulatedCluster, key: str, least_placed: int = 0) -> Prediction:
@@ -81,11 +81,13 @@ def _places(job: Job) -> list[tuple[str, int]]:
 
 
 def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Helps:
-    """Return the changes that would let the job `args["key"]` start, each with its outcome.
+    """Return the changes that would let the job `args["key"]` start, each with its simulated outcome.
 
-    Call this only in a `Branch`; each idea is tried in a further `Branch`. All waiting jobs compete in a trial, so an
-    idea that only helps another job is left out. A job that starts without any change, once terminating pods are gone,
-    gets no advice. For a running job, such as a Deployment that scales up, an idea must place one more pod.
+    - All waiting jobs compete in each simulation, so a change whose benefit goes to another job is not returned.
+    - No change is returned for a job that will start anyway once terminating pods are gone.
+    - For a running job, such as a Deployment that scales up, a change must place at least one more pod.
+
+    Call this only in a `Branch`, a forked copy of the scheduler. Each change is simulated in a further fork.
     """
     key: str = args["key"]
     cluster, state = SimulatedCluster(cache, scheduler, args.get("hidden", ())), cache.cluster_state
@@ -118,7 +120,10 @@ def _terminated(state: ClusterState) -> list[Inbound]:
 
 
 def _of_capacity(cluster: SimulatedCluster, job: Job) -> Iterable[Iterable[Idea]]:
-    """Return the ideas that free or add nodes. For a job with a hard topology constraint, each is about one domain."""
+    """Return groups of suggestions that add nodes for a job or free some. The suggestions in a group are alternatives.
+
+    For a job with a hard topology constraint, the nodes are added or freed within one domain.
+    """
     state = cluster.cache.cluster_state
     if asks_for_topology(job):
         ssn = cluster.scheduler.open_session()
@@ -137,7 +142,7 @@ def _of_capacity(cluster: SimulatedCluster, job: Job) -> Iterable[Iterable[Idea]
 
 
 class _Tries:
-    """Tries ideas for one job, each in a forked process, and collects those that let the job start."""
+    """Simulates suggested changes for the job `key`, each in a fork, and collects those that start the job."""
 
     def __init__(self, cluster: SimulatedCluster, key: str) -> None:
         self._cluster = cluster
@@ -149,13 +154,13 @@ class _Tries:
         self._tried = self._untried = 0
 
     def helps(self, *, running: bool = False) -> Helps:
-        """Return what has been found so far."""
+        """Return the changes that have been found to work so far. `running` means that more results will follow."""
         return Helps(self.found, self._untried, self._tried, running)
 
     def first_of(self, alternatives: Iterable[Idea]) -> None:
-        """Try ideas in order, and keep the first that lets the job start.
+        """Simulate the changes in `alternatives` in order, and add the first that starts the job to `found`.
 
-        Stop early if the trial of an idea takes too long.
+        That change is first reduced to the smallest amount that still works. Stop early if a simulation takes too long.
         """
         too_few = 0
         for idea in alternatives:
@@ -168,11 +173,11 @@ class _Tries:
             too_few = idea.nodes
 
     def _with_least_raise(self, idea: Idea, seen: dict[str, Any]) -> tuple[Idea, dict[str, Any]]:
-        """Reduce an idea that raises a queue's limit to the smallest raise that still works. Return the reduced idea
-        and its outcome.
+        """Reduce a change that raises a queue's limit to the smallest raise that still starts the job.
 
-        The search is a bisection. The original amount is often the smallest, so one step less is tried first.
+        `seen` is the simulated outcome of `idea`. Return the reduced change and its outcome.
         """
+        # A bisection. The original amount is often the smallest, so one step less is tried first.
         for name, steps in idea.steps:
             lowered, works, count, fails = idea.lowered, 0, 1, steps + 1
             while lowered is not None and works < count < fails:
@@ -185,10 +190,11 @@ class _Tries:
         return idea, seen
 
     def _with_fewest_nodes(self, idea: Idea, seen: dict[str, Any], too_few: int) -> Help:
-        """Find by bisection the fewest added nodes with which an idea still works.
+        """Reduce a change that adds nodes to the fewest nodes that still start the job, and return it as a `Help`.
 
-        The original number is often the smallest, so one node less is tried first.
+        `seen` is the simulated outcome of `idea`. `too_few` is a number of nodes that is known to fail, or 0.
         """
+        # A bisection. The original number is often the smallest, so one node less is tried first.
         count = idea.nodes - 1
         while idea.resized is not None and count > too_few:
             fewer = idea.resized(count)
@@ -202,8 +208,9 @@ class _Tries:
         return msgspec.convert({**seen, "change": idea.text + self._remark(idea, seen)}, Help)
 
     def _remark(self, idea: Idea, seen: dict[str, Any]) -> str:
-        """Return a remark for an idea's text, or "": how many of the added nodes other jobs would take, and what the
-        autoscaler must do.
+        """Return a remark in parentheses to append to the text of a suggested change, or "".
+
+        The remark says how many of the added nodes other jobs would take, or that the change relies on the autoscaler.
         """
         cache = self._cluster.cache
         if idea.nodes and not any(isinstance(message, Autoscalers) for message in idea.news):
@@ -231,9 +238,9 @@ class _Tries:
 
 
 def _tried(cluster: SimulatedCluster, news: list[Inbound], key: str, least_placed: int) -> dict[str, Any]:
-    """Apply the events `news`, and return the `outcome` for the job `key`.
+    """Apply the events `news` to the simulated cluster, and return the `outcome` for the job `key` as a dict.
 
-    The extra field `nodesOfOthers` lists the nodes that received pods of other jobs, but no pod of this job.
+    The extra key `nodesOfOthers` lists the nodes that received pods of other jobs, but no pod of this job.
     """
     if cluster.expects_nodes():
         cluster.session()  # or other jobs would take an idea's nodes in place of those that were ordered for them

@@ -47,14 +47,14 @@ SESSIONS = 3
 """How many sessions are compared. The first admits and evicts, and the next ones use the freed resources."""
 LIMIT_S = 30.0
 TRIAL_S = 5.0
-"""CPU time for the jobs of a manifest, after which the answer says how far they got."""
+"""The CPU time for simulating all jobs of a manifest. Jobs that are not finished by then get a partial answer."""
 READERS = {
     "deserved": ("capacity",),
     "capability": ENFORCING_PLUGINS,
     "guarantee": ENFORCING_PLUGINS,
     "weight": ("proportion",),
 }
-"""The fields of a queue that can be tried, and the plugins that read them."""
+"""The fields of a queue whose change `plan` can simulate, each with the plugins that read the field."""
 
 
 def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Any:
@@ -142,9 +142,10 @@ def _over_quota(cluster: SimulatedCluster, key: str, created: set[str]) -> Predi
 
 
 def _outcome(cluster: SimulatedCluster, key: str) -> Prediction:
-    """Simulate one job and return its outcome.
+    """Simulate the job `key` of a manifest, and return its outcome.
 
-    The job counts as started only if a pod has a node, even if its minimum is 0 or unknown.
+    Unlike `outcome`, this counts the job as started only if a pod has a node, even if the job's minimum is 0 or
+    unknown.
     """
     job = cluster.cache.cluster_state.jobs[key]
     runs = bool(job.tasks) and not job.pending and not any(task.assumed for task in job.tasks.values())

@@ -1,4 +1,4 @@
-"""The idea of a higher maximum for a node pool."""
+"""Suggests raising the maximum size of an autoscaler's node pool, so that a waiting job can start."""
 
 import re
 from math import ceil
@@ -26,9 +26,9 @@ _AT_MAXIMUM = re.compile("exceed limits|node limits|max node group size")  # in 
 
 
 def higher_maximum(cache: SchedulerCache, job: Job) -> Iterator[Idea]:
-    """Yield ideas that raise the limits of one of the job's node pools.
+    """Yield suggestions to raise the limits of a node pool that could run a job.
 
-    Sometimes a limit is known only because the autoscaler has refused a node. The idea then states no amount.
+    If the limit is known only from the autoscaler's refusal to add a node, the suggestion states no amount.
     """
     state = job.scale_up
     if state is None or (task := state.task) is None or not cache.part(Autoscaler).adds_nodes_for(task):
@@ -42,8 +42,10 @@ def higher_maximum(cache: SchedulerCache, job: Job) -> Iterator[Idea]:
 
 
 def _higher_limits(cache: SchedulerCache, pool: NodePool, task: Task, pods: int) -> list[Idea]:
-    """Return ideas with increasingly high limits for a pool, because jobs that are ahead may take the first
-    new nodes.
+    """Return suggestions to raise a pool's limits enough for `pods` pods like `task`, and then for ever more nodes.
+
+    More nodes may be needed, because jobs that are ahead may take the first new ones. The list is empty if the pool's
+    limits are not known to be too low.
     """
     like, holds = kind_for(cache.cluster_state, task, rows_of(cache.cluster_state, pool))
     size, unused = (

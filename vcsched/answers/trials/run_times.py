@@ -1,7 +1,7 @@
 """The run times that a simulation of the future assumes for pods that state none.
 
-Jobs that have ended are mostly short, because the long ones are still running. The distribution of run times is
-therefore estimated from both ended and running jobs, by the method of Kaplan and Meier.
+The jobs that have ended would give too short an estimate, because long jobs are more likely to be still running. So the
+distribution of run times is estimated from both ended and running jobs, by the method of Kaplan and Meier.
 """
 
 from bisect import bisect_left, bisect_right
@@ -39,11 +39,13 @@ class RunTimes:
         return cls(state.lengths.recorded(), ages)
 
     def left_s(self, key: str, ran_s: float) -> float:
-        """Return how much longer a pod of the job `key` is assumed to run, after `ran_s` seconds so far.
+        """Return how much longer a pod of the job `key` is assumed to run, given that it has run for `ran_s` seconds.
 
-        Each job is assigned a fixed quantile of the distribution. The first job gets the median, and later jobs get
-        quantiles that spread evenly between 0 and 1. So no random numbers are needed. If a pod has already outlasted
-        all recorded run times, its median remaining time is its run time so far.
+        Different jobs get different results, which together follow the distribution. Instead of a random number, each
+        job is assigned a fixed quantile: the first job gets the median, and later jobs get quantiles that spread evenly
+        between 0 and 1.
+
+        For a pod that has outlasted all recorded run times, the median assumption is that it runs as long again.
         """
         quantile = self._quantiles.setdefault(key, (0.5 + len(self._quantiles) * _GOLDEN) % 1)
         first = bisect_right(self._lengths, ran_s)

@@ -1,7 +1,7 @@
-"""Simulates the cluster in a branch, a forked copy of the scheduler: the writes of a session take effect at once.
+"""Stands in for the API server and the controllers in a forked copy of the scheduler.
 
-Bound pods stay on their nodes. Evicted pods are gone before the next session, and those with an owner are replaced by
-pending ones.
+The writes of a simulated session take effect at once. Bound pods stay on their nodes. Evicted pods are gone before the
+next session, and those with an owner are replaced by pending pods.
 """
 
 from collections import Counter
@@ -116,10 +116,10 @@ class SimulatedCluster:
         return {bind.node for bind in self._binds}
 
     def start_bound_pods(self) -> list[Task]:
-        """Start the pods that were bound since the last call, and return those pods.
+        """Mark the pods that were bound since the last call as Running, as their kubelets would, and return them.
 
-        A bound pod that has not been started has no start time and cannot be evicted. The pod's job still counts as
-        admitted, not as running.
+        Until this is called, a bound pod has no start time and cannot be evicted, and its job counts as admitted but
+        not as running.
         """
         tasks, now = self.cache.cluster_state.tasks, datetime.fromtimestamp(self.cache.clock(), UTC)
         binds, self._binds = [bind for bind in self._binds if bind.uid in tasks], []

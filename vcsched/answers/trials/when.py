@@ -1,9 +1,9 @@
 """Estimates when a waiting job will start, by simulating the future in a forked process.
 
-The simulated clock jumps from one pod's end to the next. A pod ends after its stated run time, at the deadline of its
-Job, or after the time that identical pods regularly took. Other run times are assumed (`run_times`), and shorter and
-longer assumptions give the range of the estimate. Jobs that are submitted later are not simulated; the factors of the
-range account for them.
+The simulated clock jumps from one pod's end to the next. A pod's end is *known* if it follows from the pod's stated run
+time, the deadline of its Job, or the time that identical pods regularly took. Other run times are *assumed* (see
+`run_times`). Scaling the assumed run times down and up by the factors in `PACES` gives the earliest and the latest
+start. Jobs that are submitted later are not simulated, but those factors are wide enough to allow for them.
 """
 
 import heapq
@@ -55,33 +55,43 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 PACES = (0.07, 1.0, 5.0)
-"""The factors on assumed run times for the earliest, the expected and the latest start.
-`benchmarks/replay/estimates.py` measures how many starts are within the range."""
+"""The factors by which assumed run times are multiplied to get the earliest, the expected and the latest start.
+
+`benchmarks/replay/estimates.py` measures how many real starts fall within that range.
+"""
 NEVER = math.inf
-"""The pace at which only pods with known ends finish. A start that is the same at this pace depends on no guess."""
+"""The factor on assumed run times at which only pods with a known end finish.
+
+If a job's start is the same with this factor, the estimate depends on no assumed run time.
+"""
 COURSE_S, RANGE_S = 25.0, 15.0
-"""The seconds that one simulation may take, and the extra seconds for all simulations of an estimate together."""
+"""`COURSE_S` is the real time that one simulation may take.
+
+All simulations for one estimate may take `COURSE_S + RANGE_S` together.
+"""
 HORIZON_S = 30 * 86400.0
 GRACE_S = 30.0
 """The seconds after which terminating pods are assumed to be gone."""
 STEP_S, STEP = 15.0, 0.1
-"""The simulated clock advances by `STEP_S` seconds or by the fraction `STEP` of the elapsed time, whichever is more.
+"""One step of the simulated clock is `STEP_S` seconds, or the fraction `STEP` of the elapsed time if that is more.
 
-A session runs even if no pod ends in a step, because plugins also act on time alone, as when a gang has waited long
-enough for a reservation.
+A session runs after each step even if no pod has ended, because plugins also act on time alone, as when a gang has
+waited long enough for a reservation.
 """
 MANY_PODS = 1_000
-"""From this many pods on nodes, all pods that end within one step share a session, to limit the number of sessions.
+"""With at least this many pods on nodes, all pods that end within one clock step end together, to save sessions.
 
-The session runs at the mean of their end times. At the last end, each consecutive job on a node would add half a step
-to the estimate.
+The following session runs at the mean of their end times. Running it at the latest end time would delay each job by
+half a step on average, and those delays would add up for jobs that follow each other on a node.
 """
 ENOUGH_JOBS = 5
 """How many jobs must have ended before an estimate may rely on assumed run times."""
 EVICTING_SESSIONS = 10
-"""The most sessions that run at one simulated instant."""
+"""The most sessions that run before the simulated clock advances. A session is repeated if it has evicted pods."""
 GRAIN = 0.05
-"""With fewer than `MANY_PODS`, pods end together if their ends differ by at most this fraction of the elapsed time."""
+"""With fewer than `MANY_PODS` pods, the pods whose ends differ by at most this fraction of the elapsed time end
+together.
+"""
 ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
 _UNKNOWN: dict[str, Any] = {"seconds": None, "why": None, "ended": 0, "known": 0, "ahead": 0, "domain": ""}
 _UNKNOWN |= {"assumes": False, "states": False, "stopped_at": None, "timer": False, "too_early": False}
@@ -199,30 +209,35 @@ def _ground(course: Mapping[str, Any]) -> Ground:
 
 
 def is_grounded(ground: Ground, learned_from: int) -> bool:
-    """Return whether an estimate depends only on known ends, or enough jobs have ended to assume the others."""
+    """Return whether an estimate has a sound basis.
+
+    That is so if all pods that end before the job starts have a known end. It is also so if at least `ENOUGH_JOBS` jobs
+    have ended (`learned_from`), from which the unknown run times can be assumed.
+    """
     return ground.known == ground.ended or learned_from >= ENOUGH_JOBS
 
 
 def _deferral_ends_in_s(cache: SchedulerCache) -> float:
-    """Return the seconds until the next deferral ends, or infinity if there is none.
-
-    A deferral is a period in which a pending job may not evict yet.
-    """
+    """Return the seconds until the next pending job that has postponed its evictions tries again, or infinity."""
     ends = [job.deferral.until for job in cache.cluster_state.pending_jobs().values() if job.deferral is not None]
     return min([end - cache.clock() for end in ends if end > cache.clock()], default=math.inf)
 
 
 def _latest(course: Mapping[str, Any]) -> int | None:
-    """Return the start time from a simulation's result, for use as the upper end of an estimate.
+    """Return the seconds until the job's start in the simulation result `course`, as an upper bound for the estimate.
 
-    Return None if the job may really start later than simulated.
+    Return None if the simulation gives no upper bound: the job did not start, or may have started too early because
+    several tasks of an array ended together.
     """
     seconds: int | None = None if course["too_early"] else course["seconds"]
     return seconds
 
 
 def is_same_start(certain_s: float | None, expected_s: float) -> bool:
-    """Return whether the start that uses only known run times equals the expected start, within one clock step."""
+    """Return whether two simulated waits are equal within one step of the simulated clock.
+
+    `certain_s` comes from the simulation with only known run times, and is None if the job did not start there.
+    """
     return certain_s is not None and math.isclose(certain_s, expected_s, rel_tol=STEP, abs_tol=STEP_S)
 
 
@@ -231,9 +246,10 @@ def _step_after(passed_s: float) -> float:
 
 
 def _course(cluster: SimulatedCluster, key: str, future: Future, horizon_s: float) -> dict[str, Any]:
-    """Simulate until the job `key` starts or `horizon_s` has passed, and return the result.
+    """Simulate until the job `key` starts or `horizon_s` simulated seconds have passed.
 
-    Report the simulated time as progress.
+    Return a dict with the keys of `_UNKNOWN`, in which `seconds` is the job's wait or None. Meanwhile, `report` the
+    simulated time to the parent process.
     """
     job = cluster.cache.cluster_state.jobs[key]
     in_queue = job.queue.jobs.values() if job.queue is not None else ()
@@ -259,14 +275,21 @@ def _course(cluster: SimulatedCluster, key: str, future: Future, horizon_s: floa
 class Future:
     """One simulation of the cluster's future, in which pods end and sessions run on a simulated clock.
 
+    Arguments:
+
+    - `pace`: the factor on the run times that are assumed for pods without a known end.
+    - `uses_learned`: a pod may end after the time that identical pods regularly took.
+    - `merges_tasks`: with at least `MANY_PODS` pods, several tasks of arrays may end in one step. That is faster, but
+      can start a gang too early: it finds many nodes free at once, which the array's next tasks would really have taken
+      one by one.
+
+    Attributes:
+
     - `ended`: the number of pods that have ended.
     - `known`: how many of those pods ended at a time that was not assumed.
     - `has_guessed`: whether some pod ended at an assumed time, or at a time learned from identical pods.
     - `expired`: the jobs that reached their deadline while they waited.
     - `has_merged`: whether several tasks of arrays ended in the current step.
-
-    The tasks of an array normally end one at a time, so that a gang does not find all the array's nodes free at once.
-    With `merges_tasks`, in a cluster of at least `MANY_PODS` pods, several tasks may end in one step, as other pods do.
     """
 
     def __init__(
@@ -309,8 +332,10 @@ class Future:
         return {"ended": self.ended, "known": self.known, "assumes": self._assumes, "states": self._states}
 
     def has_stated_ends(self) -> bool:
-        """Return whether anything is due at a known time: a timer, the end of a terminating pod, or a pod's stated run
-        time or deadline.
+        """Return whether anything in the cluster will happen at a known time.
+
+        That may be a timed event such as the end of a maintenance, the end of a terminating pod, or the end of a pod's
+        stated run time or deadline.
         """
         state = self._cluster.cache.cluster_state
         return self._next_timer() < math.inf or any(
@@ -319,7 +344,10 @@ class Future:
         )
 
     def sessions(self) -> Iterator[float]:
-        """Let pods end and sessions run, until no pod is left to end. Yield the seconds passed after each session."""
+        """Run the simulation: end pods and run sessions, until no pod is left to end.
+
+        After each session, yield the simulated seconds so far.
+        """
         cluster, tasks = self._cluster, self._cluster.cache.cluster_state.tasks
         for task in tasks.values():
             if task.status in ON_NODES:
@@ -343,9 +371,11 @@ class Future:
                 yield from self._decide()
 
     def _next_timer(self) -> float:
-        """Return the simulated time of the next timer in seconds, or infinity if there is none.
+        """Return the simulated time in seconds of the next timed event other than a pod's end, or infinity if there is
+        none.
 
-        A timer fires when a node reopens, a broken gang's recovery time is up, or a hold or a deferred eviction ends.
+        Such an event is a node that reopens, a broken gang's time to recover running out, or the end of a hold or of a
+        postponed eviction.
         """
         cache = self._cluster.cache
         reopens_s = cache.part(NodeHealth).reopens_in_s(cache.clock(), cache.steady())
@@ -464,10 +494,10 @@ class Future:
                 heapq.heappush(self._ends, (self._passed + self._pace * left_s, task.uid, False))
 
     def _guess_before_limit(self, task: Task, ran_s: float) -> float | None:
-        """Return the assumed remaining run time of a pod that states no run time.
+        """Return the assumed remaining run time of a pod whose only known end is its queue's time limit.
 
-        Return None if the pod would reach its queue's time limit first. Most jobs end long before a limit that their
-        users have not chosen.
+        Most jobs end long before a limit that their users have not chosen, so an assumed run time is more realistic.
+        Return None if the pod has no such limit, states its own run time, or is assumed to reach the limit.
         """
         lengths = self._cluster.cache.cluster_state.lengths
         if not task.limit_s or self._pace == NEVER or lengths.seen < ENOUGH_JOBS or task.work_kind == INTERACTIVE:

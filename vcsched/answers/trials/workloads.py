@@ -1,4 +1,7 @@
-"""The pods and PodGroups that controllers create for a workload, before the API server's defaults."""
+"""Predicts the pods and PodGroups that controllers create for a workload in a manifest.
+
+The API server's defaults are not filled in here.
+"""
 
 import itertools
 from collections.abc import Callable, Iterator, Mapping
@@ -18,7 +21,10 @@ if TYPE_CHECKING:
 type Classes = Mapping[str, PriorityClass]
 
 LATE = "comes late"
-"""Marks a pod that a trial does not create, since the scheduler has to start the gang without seeing it."""
+"""The annotation that marks a predicted pod which its operator creates only after other pods have nodes.
+
+A trial does not create such a pod, because the real scheduler would not see it at first either.
+"""
 _RAY_SUBMITTER: Obj = {"requests": {"cpu": "500m", "memory": "200Mi"}, "limits": {"cpu": "1", "memory": "1Gi"}}
 
 
@@ -114,9 +120,10 @@ def _vcjob(obj: Obj, classes: Classes) -> Iterator[Obj]:
 
 
 def _operated(obj: Obj, _: Classes) -> Iterator[Obj]:
-    """Yield the pods that an operator creates for a workload, using the rule from which the scheduler derives its gang.
+    """Yield the pods that an operator creates for a workload such as a JobSet or a PyTorchJob.
 
-    Pods that the operator creates late are marked with `LATE`. Intermediate Jobs and StatefulSets are left out.
+    The pods follow from the same `Outline` from which the scheduler derives the workload's gang. Pods that the operator
+    creates late are marked with `LATE`. Intermediate Jobs and StatefulSets are left out.
     """
     source = kinds.BY_KIND[obj["apiVersion"], obj["kind"]]
     outline, numbers, meta = source.rule(obj), itertools.count(), obj["metadata"]
@@ -130,7 +137,10 @@ def _operated(obj: Obj, _: Classes) -> Iterator[Obj]:
 
 
 def _wrapper(path: str, kind: str) -> Callable[[Obj, Classes], Iterator[Obj]]:
-    """Return a stand-in for a controller that creates an object of `kind` from the spec at `path`, as for a CronJob."""
+    """Return a function that predicts the objects of a workload that wraps another, as a CronJob wraps a Job.
+
+    The inner workload has the kind `kind`, and its spec is at the dotted `path` in the outer one.
+    """
 
     def created(obj: Obj, classes: Classes) -> Iterator[Obj]:
         meta = obj["metadata"]
@@ -154,10 +164,10 @@ def is_predictable(kind: tuple[str, str]) -> bool:
 
 
 def caveat(obj: Obj) -> str:
-    """Return a caveat if a workload's minimum depends on a setting of the workload's operator, which the manifest does
-    not show.
+    """Return a warning for a workload whose minimum depends on a setting of its operator, which a manifest does not
+    show.
 
-    Otherwise return "".
+    That applies to Ray clusters without autoscaling. Return "" for other workloads.
     """
     if not obj["apiVersion"].startswith(f"{kinds.RAY}/"):
         return ""
@@ -213,4 +223,4 @@ CONTROLLERS: Mapping[tuple[str, str], Callable[[Obj, Classes], Iterator[Obj]]] =
     ("apps/v1", "StatefulSet"): _stateful_set,
     ("v1", "ReplicationController"): _replicas,
 }
-"""By API version and kind: the objects that exist once the controller has seen a new workload."""
+"""For each (API version, kind) of a workload, the function that yields the objects that its controller creates."""

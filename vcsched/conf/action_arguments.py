@@ -32,7 +32,10 @@ def _preempting(args: Arguments) -> None:
 
 
 def patience_s(args: Arguments) -> float:
-    """Return the argument `patience` of a reclaiming action."""
+    """Return the argument `patience` of `reclaim` or `gangreclaim`, in seconds.
+
+    It is the longest time for which a queue puts off reclaiming its share, so that running pods can finish.
+    """
     about = "The longest that a queue waits for its own share to spare running work; `0s` reclaims at once."
     return args.duration_s("patience", "24h", may_be_zero=True, about=about)
 
@@ -55,4 +58,7 @@ DECLARE: dict[str, Callable[[Arguments], None]] = {
     "gangpreempt": _for_gangs,
     "gangreclaim": _reclaiming_for_gangs,
 }
-"""For each action, a function that reads all its arguments, and thereby declares them and reports invalid values."""
+"""For each action, a function that reads all the action's arguments.
+
+Reading an argument from `Arguments` records its type and default, and warns about an invalid value.
+"""

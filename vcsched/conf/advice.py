@@ -124,10 +124,11 @@ def _extender(conf: Configuration) -> Iterator[Finding]:
 
 
 def _fairshare(conf: Configuration) -> Iterator[Finding]:
-    """Warn if fairshare is listed after a plugin that overrides it.
+    """Warn if the plugin fairshare is listed after drf, proportion or capacity, where it has little effect.
 
-    The position matters for two reasons. The first plugin with a preference decides an order. And proportion divides
-    the cluster among the queues as soon as its session hook runs.
+    For an order, the first plugin with a preference decides, so an earlier plugin overrides fairshare. Also, proportion
+    divides the cluster when its session hook runs, before a later fairshare could influence that. The warning about
+    proportion and capacity is given only if `fairshare.queueHistoryWeight` is set.
     """
     earlier: set[str] = set()
     for entry in conf.entries():

@@ -34,7 +34,10 @@ _TYPE_NAMES: dict[Any, str] = {int: "integer", float: "number", str: "string", b
 
 
 class Argument(NamedTuple):
-    """The declaration of one argument. The key of an argument in a section is `section: key`."""
+    """The declaration of one argument of a plugin or an action, for `check-conf` and the manual.
+
+    For an argument in a nested map (`Arguments.section`), `key` has the form `section: key`.
+    """
 
     key: str
     type: str
@@ -56,7 +59,8 @@ def _log_warning(_key: str, sentence: str) -> None:
 class Arguments(Mapping[str, Any]):
     """The `arguments` of a plugin or an action; `owner` names it in warnings, as in `plugin binpack`.
 
-    `report` takes the key and the finished sentence of a warning; by default it goes to the log.
+    Read values with typed getters such as `int` and `duration_s`. An invalid value gives a warning and the default.
+    Each warning is passed to `report(key, sentence)`, which by default logs it.
     """
 
     __slots__ = ("_asked", "_declared", "_report", "_sections", "_values", "owner")
@@ -102,18 +106,22 @@ class Arguments(Mapping[str, Any]):
         return Arguments(self._values, self.owner, report)
 
     def unasked(self) -> tuple[_Str, ...]:
-        """Return the keys that have not been read so far, in their order, and then those of the sections."""
+        """Return the configured keys that nothing has read so far, which are probably misspelt.
+
+        The keys of nested sections come last, as `section: key`.
+        """
         inner = [f"{name}: {key}" for name, section in self._sections.items() for key in section.unasked()]
         return (*(key for key in self._values if key not in self._asked), *inner)
 
     def asked(self) -> tuple[_Str, ...]:
-        """Return the keys that have been read, present or not, in order of their names."""
+        """Return the sorted keys that have been read so far, whether or not the configuration sets them."""
         inner = [f"{name}: {key}" for name, section in self._sections.items() for key in section.asked()]
         return tuple(sorted([*self._asked, *inner]))
 
     def declared(self) -> tuple[Argument, ...]:
-        """Return the arguments that have been read or declared so far, in that order, and then those of the
-        sections.
+        """Return the declarations of the arguments that have been read or declared so far, in that order.
+
+        The arguments of nested sections come last.
         """
         inner = [
             each._replace(key=f"{name}: {each.key}")
@@ -123,7 +131,11 @@ class Arguments(Mapping[str, Any]):
         return (*self._declared.values(), *inner)
 
     def declare(self, key: _Str, kind: _Str, default: Any, about: _Str) -> None:
-        """Declare an argument that no typed getter reads, or a family of keys such as `binpack.resources.<name>`."""
+        """Record an argument's type, default and meaning, for `check-conf` and the manual.
+
+        The typed getters do this themselves. Call it for an argument that is read in another way, or for a family of
+        keys such as `binpack.resources.<name>`.
+        """
         if about or key not in self._declared:
             self._declared[key] = Argument(key, kind, default, about)
 
@@ -233,14 +245,16 @@ class Arguments(Mapping[str, Any]):
             self._report(key, f"{self.owner}: argument {key} has no effect: {instead}")
 
     def unusable[T](self, key: _Str, value: Any, wanted: _Str, default: T) -> T:
-        """Warn that a value is out of range, where `wanted` says what is allowed (`at least 1.0`), and return the
-        default."""
+        """Warn that the argument `key` has an invalid `value`, and return `default`.
+
+        `wanted` says what is allowed, such as "at least 1.0".
+        """
         self._report(key, f"{self.owner}: argument {key} is {value!r}, not {wanted}; the default {default!r} is used")
         return default
 
 
 def _range(least: float, most: float) -> str:
-    """Describe the limits of a number, as words that follow its type; "" if it has none."""
+    """Return words for a number's limits, such as " from 0 to 100", to append to its type. Return "" without limits."""
     if most != math.inf:
         return f" of at most {most:g}" if least == -math.inf else f" from {least:g} to {most:g}"
     return "" if least == -math.inf else f" of at least {least:g}"

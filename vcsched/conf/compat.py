@@ -1,7 +1,8 @@
-"""The deliberate differences to Volcano, each with its switch.
+"""The compatibility switches. Each selects between vcsched's behaviour and Volcano's where the two deliberately differ.
 
 The switches are set under the configuration key `compatibility:`, which Volcano ignores. That section can have
-`profile: default | reference`, and single switches by name. A single switch overrides the profile.
+`profile: default | reference`, where `reference` selects Volcano's behaviour throughout. It can also set single
+switches by name, which override the profile.
 
 Each field of `Compatibility` is one switch. The field's metadata has the switch's key in the file, Volcano's value, and
 a description. `make docs` writes docs/reference/compatibility.md from this metadata.
@@ -421,7 +422,10 @@ class Compatibility:
 
 
 class CompatibilitySwitch(NamedTuple):
-    """One switch as data, for the parser, `check-conf` and the documentation."""
+    """The description of one compatibility switch, for the parser, `check-conf` and the manual.
+
+    `reference` is the value that selects Volcano's behaviour, and `why` explains the values.
+    """
 
     field: str  # of Compatibility
     key: str  # in scheduler.conf

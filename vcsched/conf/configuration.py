@@ -1,6 +1,6 @@
-"""What a scheduler configuration says, as values: actions, tiers of plugins, their switches and arguments (spec 02 §6).
+"""The parsed form of scheduler.conf: actions, tiers of plugins, and their switches and arguments (spec 02 §6).
 
-`conf.reader` makes them from text.
+`conf.reader` builds these values from the text.
 """
 
 from collections.abc import Iterator, Mapping
@@ -23,15 +23,16 @@ class PluginEntry:
     places: Mapping[str, Place] = field(default_factory=dict, compare=False, repr=False)
 
     def is_enabled(self, switch: str) -> bool:
-        """Return whether the plugin is enabled at the extension points of this switch. Raises KeyError for an unknown
-        switch.
+        """Return whether a switch of this plugin entry, such as `enableJobOrder`, is on.
+
+        Each switch enables the plugin at some extension points. Raises KeyError for an unknown switch.
         """
         return self.enabled[switch]
 
 
 @dataclass(frozen=True, slots=True)
 class Tier:
-    """Plugins of one priority, in order."""
+    """One tier of scheduler.conf: its plugins, in order."""
 
     plugins: tuple[PluginEntry, ...]
 
@@ -51,7 +52,7 @@ class Configuration:
 
     @property
     def may_evict(self) -> bool:
-        """Whether some action does more than admit and place."""
+        """Whether an action that may evict pods is configured: any action but `enqueue`, `allocate` and `backfill`."""
         return not {"enqueue", "allocate", "backfill"}.issuperset(self.actions)
 
     @property

@@ -1,7 +1,7 @@
-"""Reads and writes durations.
+"""Parses and formats durations.
 
 Flags, plugin arguments and annotations take Go's notation: `300ms`, `1m30s`, `1h`, `0` (spec 02 §1.1). Settings that
-Volcano does not have also take days and weeks. The options of commands take those and Slurm's `1-12:00:00`.
+Volcano does not have also take days and weeks, as in `1d12h`. The options of commands also take Slurm's `1-12:00:00`.
 """
 
 import re
@@ -51,8 +51,9 @@ def _nanoseconds(text: str, with_days: bool) -> int | None:
 
 
 def duration_s(text: str) -> float | None:
-    """Parse the duration in a command-line option into seconds, or return None. `30` and `1:30` are rejected, since
-    their unit is unclear.
+    """Parse the duration in a command-line option, such as `1h30m`, `2d` or `1-12:00:00`, into seconds.
+
+    Return None for an invalid text. That includes `30` and `1:30`, since their unit is unclear.
     """
     if found := _WITH_DAYS.fullmatch(text) or _CLOCK.fullmatch(text):
         parts = zip(found.groups()[::-1], (1, 60, 3600, 86400), strict=False)
@@ -64,8 +65,10 @@ def duration_s(text: str) -> float | None:
 
 
 def distance_s(text: str) -> float | None:
-    """Parse a duration for an option that also takes a date. Return None for an invalid text, and for `08:00:00` or
-    `12-24`, which look like a time or date.
+    """Parse a duration into seconds, for a command-line option that also accepts a date or a time of day.
+
+    Return None for an invalid text. Unlike `duration_s`, also return None for `08:00:00` or `12-24`, which look like a
+    time or a date.
     """
     is_ambiguous = ("-" in text) != (":" in text)
     return None if is_ambiguous else duration_s(text)
@@ -89,7 +92,10 @@ def format_duration(seconds: float) -> str:
 
 
 def short_duration(seconds: float, *, with_days: bool = False) -> str:
-    """Return `format_duration` without the units that are 0: `24m`, `1h5s`, and `with_days` also `1d30m`."""
+    """Format a duration like `format_duration`, but without units that are 0: `24m`, `1h5s`.
+
+    With `with_days`, days are a unit too: `1d30m`.
+    """
     if with_days and seconds >= 86400:
         days, rest_s = divmod(seconds, 86400)
         return f"{int(days)}d{short_duration(rest_s) if rest_s else ''}"
@@ -107,8 +113,9 @@ def length(seconds: float) -> str:
 
 
 def age(seconds: int | None) -> str:
-    """Format an age as kubectl does, such as `12m` or `2h56m`: only a small number gets a second unit. None
-    gives `?`.
+    """Format an age in seconds as kubectl does, such as `12m` or `2h56m`. None gives `?`.
+
+    A second unit is added only if the first number is below 10.
     """
     if seconds is None:
         return "?"

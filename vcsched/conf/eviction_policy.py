@@ -25,8 +25,9 @@ class EvictionPolicy:
     asks_filters: bool
     """Whether all filters are evaluated again on the node as it will be without the victims."""
     keeps_nominations: bool
-    """Whether resources freed for a preemptor are held for it, and the victims that are still terminating count as
-    gone.
+    """Whether the resources that evictions free are held for the preemptor.
+
+    Victims that are still terminating then count as gone, so that the preemptor does not evict further pods.
     """
     preempt_spares: bool
     """Whether `preempt` uses free resources first, spares victims that turn out not to be needed, and remembers failed

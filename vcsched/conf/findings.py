@@ -12,7 +12,7 @@ class Finding(NamedTuple):
 
     - `line`, `column`: the position, counted from 1.
     - `refuses`: this finding causes the whole text to be rejected. Other errors affect only the part that they name.
-    - `unknown`: the finding is about a name that neither vcsched nor Volcano knows.
+    - `unknown`: the finding is about an unknown action or plugin. At start-up, that makes the scheduler exit.
     """
 
     line: int

@@ -52,7 +52,7 @@ class YamlError(ValueError):
 
 
 class _Loader(yaml.SafeLoader):
-    """PyYAML's scanner and composer, with our own reading of plain scalars."""
+    """PyYAML's safe loader, changed to type unquoted scalars as Go's YAML library does."""
 
     @override
     def resolve(self, kind: Any, value: Any, implicit: Any) -> str:
@@ -87,10 +87,10 @@ class _Loader(yaml.SafeLoader):
 
 
 def check_limits(text: str) -> None:
-    """Raise `YamlError` where a text becomes too long, or its first document too deep or too large.
+    """Raise `YamlError` if a text is too long, or its first document is nested too deeply or has too many values.
 
-    This uses the parser in C and builds nothing, so it takes no noticeable time. It leaves syntax errors and aliases
-    to `compose`.
+    This is a fast first check, which uses libyaml and builds nothing. Syntax errors and the expansion of aliases are
+    checked later, by `compose`.
     """
     if len(text) > LONGEST:
         line, column = text.count("\n", 0, LONGEST) + 1, LONGEST - text.rfind("\n", 0, LONGEST)
@@ -146,8 +146,10 @@ def compose(text: str) -> yaml.Node | None:
 
 
 def weigh(node: yaml.Node) -> int:
-    """Count the values of a document as if every alias were written out, without doing so. Raises `YamlError` if they
-    are too many."""
+    """Return how many values a YAML document would have with all aliases expanded, without expanding them.
+
+    Raises `YamlError` if there are too many.
+    """
     return _weigh(node, {})
 
 
@@ -172,10 +174,10 @@ def _weigh(node: yaml.Node, known: dict[int, int]) -> int:
 
 
 def value_of(node: yaml.Node) -> Any:
-    """Return the plain value of a node: dict, list, str, bool, int, float, date, datetime or None.
+    """Return the plain value of a YAML node: dict, list, str, bool, int, float, date, datetime or None.
 
-    A node that several aliases lead to gives one shared value. A node that contains itself, or nests too
-    deep, is a YamlError.
+    All aliases of one anchor share one Python object. Raises `YamlError` if the node contains itself or is nested too
+    deeply.
     """
     return _value(node, {}, 0)
 

@@ -1,4 +1,7 @@
-"""The section `metrics` of a configuration: where the load of nodes is read from (spec 06 §6.7)."""
+"""Checks the section `metrics` of scheduler.conf, which names the monitoring system that reports node loads.
+
+See spec 06 §6.7.
+"""
 
 from collections.abc import Iterator, Mapping
 
@@ -20,18 +23,18 @@ _KEYS = (
 
 
 def interval_s(section: Mapping[str, str]) -> float:
-    """Return the pause between two readings."""
+    """Return the seconds between two queries for node loads, from the `metrics` section of scheduler.conf."""
     return _duration_s(section.get("interval", "")) or DEFAULT_INTERVAL_S
 
 
 def is_usable(section: Mapping[str, str]) -> bool:
-    """Return whether the section names a source that can be asked."""
+    """Return whether the `metrics` section has a known `type` and, if that type needs one, an HTTP(S) `address`."""
     kind = section.get("type")
     return kind == ADAPTOR or (kind in TYPES and section.get("address", "").startswith(("http://", "https://")))
 
 
 def flaws(section: Mapping[str, str]) -> Iterator[str]:
-    """Yield a sentence for each thing that is wrong with the section."""
+    """Yield a sentence for each mistake in the `metrics` section of scheduler.conf."""
     for key in section:
         if key not in _KEYS:
             yield f'unknown key "{key}"{did_you_mean(key, _KEYS)}'

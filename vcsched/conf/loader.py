@@ -1,7 +1,7 @@
-"""Which configuration is in force: the built-in one, the file's, or the last good one (spec 02 §6.2, §6.4).
+"""Loads scheduler.conf, and keeps the last valid configuration in force (spec 02 §6.2, §6.4).
 
-`load` is called by the session thread between sessions; so the configuration never changes during a session.
-`daemon.file_watch` watches the file.
+Until a valid file has been loaded, the built-in configuration applies. The session thread calls `load` between
+sessions, so the configuration never changes during a session. `daemon.file_watch` watches the file.
 """
 
 import logging
@@ -33,7 +33,7 @@ tiers:
 
 
 class KnownNames(Protocol):
-    """Where the names of actions and plugins come from: the registry."""
+    """Supplies the names of all known actions and plugins. `framework.registry.Registry` implements it."""
 
     def action_names(self) -> frozenset[str]: ...
     def plugin_names(self) -> frozenset[str]: ...

@@ -25,7 +25,9 @@ _REMEDIES = {
 def in_map(
     node: yaml.Node | None, own_key: str, listed: Collection[str], known: Collection[str] | None
 ) -> Iterator[Finding]:
-    """Yield a refusal for each repeated or misplaced key of a YAML map that causes a plugin to be lost.
+    """Yield a fatal `Finding` for each repeated or misplaced key of a YAML map that would silently drop a plugin.
+
+    For example, a forgotten dash puts two `name` keys into one map, and only the last one counts.
 
     - `own_key`: the key that belongs in this map: `tiers`, `plugins` or `name`. It is "" for the entry of an action.
     - `listed`: the plugins that were read from the tiers, and so are not lost.
@@ -50,7 +52,10 @@ def in_map(
 
 
 def in_later_documents(text: str, listed: Collection[str], known: Collection[str] | None) -> Iterator[Finding]:
-    """Yield a refusal if a line `---` cuts off plugins that are not `listed`. Only the first document is read."""
+    """Yield a fatal `Finding` if plugins are named after a line `---`, since only the first YAML document is read.
+
+    Plugins that the first document also has (`listed`) do not count.
+    """
     starts: list[Any] = []
     names: list[str] = []
     before = ""
@@ -73,7 +78,7 @@ def _refusal(at: tuple[int, int], cause: str, lost: list[str], remedy: str) -> F
 
 
 def _names(key: str, value: yaml.Node) -> Iterator[str]:
-    """Yield the names of the plugins in the value of a key."""
+    """Yield the plugin names in `value`, the YAML node under the key `name`, `plugins` or `tiers`."""
     if key == "name" and isinstance(value, yaml.ScalarNode) and (name := go_yaml.text_of(value)):
         yield name
     elif key in _LISTS and isinstance(value, yaml.SequenceNode):

@@ -1,4 +1,7 @@
-"""The arguments about the health of nodes. Their defaults also apply without the plugin that takes them."""
+"""The settings for bad nodes and node maintenance.
+
+They are arguments of the plugin `predicates`, but their defaults apply even if that plugin is not configured.
+"""
 
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -37,8 +40,10 @@ def maintenance_lead_s(args: Arguments) -> float:
 
 
 def set_aside_arguments(args: Arguments) -> tuple[dict[str, str], int]:
-    """Return the node conditions that set a node aside, and the highest percentage of nodes to set aside, from the
-    arguments of `predicates`.
+    """Read the settings for bad nodes from the arguments of the plugin `predicates`. Return two values:
+
+    - the node conditions that set a node aside, as a map from the condition's type to its bad status;
+    - the highest percentage of the nodes that may be set aside.
     """
     about = "Node conditions that set a node aside, such as `KernelDeadlock` or `GPUReady=False`."
     conditions = {}

@@ -1,14 +1,14 @@
-"""The scheduler configuration: actions, tiers of plugins, arguments (spec 02 §6, spec 03 §4).
+"""Parses scheduler.conf into a frozen `Configuration` (spec 02 §6, spec 03 §4).
 
-`parse` turns the text of `scheduler.conf` into a frozen `Configuration`. For an invalid text it raises
-`ConfigurationError`, which lists every problem with its position. The grammar is Volcano's:
+For an invalid text, `parse` raises `ConfigurationError`, which lists every problem with its position. The grammar is
+Volcano's: a wrong type or an unknown action makes the whole text invalid, and unknown keys are ignored.
 
-- A wrong type or an unknown action causes the whole text to be refused.
-- An unknown plugin is skipped.
-- Other unknown keys are ignored.
+vcsched differs from Volcano in these ways:
 
-vcsched adds three things. `findings` lists everything that Volcano would ignore silently. A typing error that would
-lose a plugin causes the text to be refused. And the key `compatibility` is new (see `compat`).
+- `Configuration.findings` lists everything that Volcano would ignore silently.
+- An unknown plugin makes the text invalid. With the switch `unknownPlugins: skip` it is skipped, as in Volcano.
+- A typing error that would lose a plugin makes the text invalid.
+- The key `compatibility` is new (see `compat`).
 
 `loader` decides which text is in force, and what happens to an invalid text.
 """
@@ -85,7 +85,7 @@ def _without_repetition(tiers: tuple[Tier, ...]) -> Iterator[list[PluginEntry]]:
 
 
 class _Reader:
-    """Walks the node tree and collects findings with their places."""
+    """Builds a `Configuration` from the YAML nodes of scheduler.conf, and collects problems in `findings`."""
 
     def __init__(self) -> None:
         self.findings: list[Finding] = []

@@ -1,6 +1,6 @@
-"""The enable switches of a plugin entry: which plugin answers at which extension point (spec 03 §4).
+"""The switches of a plugin entry, such as `enableJobOrder`, which turn the plugin on at extension points (spec 03 §4).
 
-The spelling, with its mixture of `enable…` and `enabled…`, is part of the interface.
+The mixture of `enable…` and `enabled…` is Volcano's spelling, and must stay.
 """
 
 from collections.abc import Mapping

@@ -6,7 +6,12 @@ from vcsched.metrics.series import PlainSeries
 
 
 class NodeCards(NamedTuple):
-    """The ids and `Card` values of a node's cards, and the name and `Shares` of each pod on them."""
+    """The vGPU cards of one node and their use.
+
+    - `ids`, `cards`: the id and the `Card` of each card, in the same order.
+    - `pods`: the name of each pod with its `Shares`, which are pairs of a card's id and what the pod holds of that
+      card.
+    """
 
     ids: tuple[str, ...]
     cards: tuple[Any, ...]
@@ -22,7 +27,7 @@ class CardMetrics:
         self._nodes: dict[str, NodeCards] = {}
 
     def show(self, node: str, cards: NodeCards | None) -> None:
-        """Replace the series of a node, or remove them."""
+        """Replace the vGPU series of a node. If `cards` is None, remove them."""
         if cards is None:
             self._nodes.pop(node, None)
         else:

@@ -1,7 +1,8 @@
-"""Histograms of durations: plain numbers until somebody scrapes.
+"""Cheap histograms of durations, which store plain counts and are converted for Prometheus only at a scrape.
 
 The histogram of `prometheus_client` takes two locks for each value and compares all buckets in turn, which costs 4 µs
-for each task of a session. Ours are written by the session thread alone, and take many values at once.
+for each task of a session. The histograms here need no lock, because only the session thread writes them. They can also
+record many equal values in one call.
 """
 
 from bisect import bisect_left

@@ -1,7 +1,7 @@
 """Metrics of jobs. The series of a job are removed when the job is deleted (spec 02 §20).
 
-Creating a labelled child of a Prometheus metric costs more than a placement. So sessions update one record for each
-job, and a scrape turns the records into lines.
+Creating a labelled series with `prometheus_client` takes longer than placing a pod. So sessions only update one plain
+record for each job, and a scrape formats the records as text.
 
 Two metrics, `unschedule_task_count` and `job_retry_counts`, have no namespace label. In Volcano, jobs of the same name
 in two namespaces overwrite each other's value. Here their values are added up.
@@ -18,9 +18,10 @@ from vcsched.metrics.series import escaped, head, number
 
 @dataclass(slots=True)
 class _Retries:
-    """The retry count that all jobs with the same name share.
+    """One series of `job_retry_counts`. The metric has no namespace label, so all jobs with the same name share it.
 
-    `jobs` is how many of these jobs have been retried. The count is dropped when the last retried job is deleted.
+    `count` is the value. `jobs` is the number of existing jobs that have added to it; the series is dropped with the
+    last.
     """
 
     jobs: int = 0

@@ -1,7 +1,7 @@
-"""Kinds of metrics that the client library does not have: families with kept children, and plain counters.
+"""Two additions to `prometheus_client`: a faster lookup of labelled series, and a counter without `_total`.
 
-`prometheus_client` takes a lock to find a labelled child, and appends `_total` to the name of every counter, which
-two counters of Volcano do not have (spec 02 §20).
+The library takes a lock for each lookup of a series, which `Family` avoids. It also appends `_total` to the name of
+every counter, while some of Volcano's counters lack that suffix (spec 02 §20).
 """
 
 from collections.abc import Iterable
@@ -12,7 +12,7 @@ from prometheus_client.samples import Sample
 
 
 class Family[Kind: (Counter, Gauge)]:
-    """A metric with labels; children are kept by their label values."""
+    """Wraps a labelled counter or gauge, and caches its series by label values, so that a lookup takes no lock."""
 
     __slots__ = ("_children", "_metric")
 
@@ -39,7 +39,7 @@ class Family[Kind: (Counter, Gauge)]:
 
 
 class PlainCounter(Counter):
-    """A counter whose series has exactly the given name."""
+    """A counter whose series has exactly the given name, without the suffix `_total`."""
 
     @override
     def _child_samples(self) -> Iterable[Sample]:
@@ -47,8 +47,9 @@ class PlainCounter(Counter):
 
 
 def exposition(registry: CollectorRegistry, plain: Iterable[str], ours: Iterable[str]) -> bytes:
-    """Return the registry's metrics in the Prometheus text format, followed by the texts in `ours`. The suffix `_total`
-    is removed from the headers of the counters in `plain`.
+    """Return the registry's metrics in the Prometheus text format, followed by the already formatted texts in `ours`.
+
+    `plain` has the names of the `PlainCounter`s. The suffix `_total` is removed from their HELP and TYPE lines.
     """
     text = generate_latest(registry)
     for name in plain:

@@ -1,4 +1,4 @@
-"""The memory of a container's processes beside its limit, so that an alert needs no metrics of the kubelet."""
+"""Metrics of the container's memory use and memory limit, so that an alert on memory needs no kubelet metrics."""
 
 import math
 import mmap

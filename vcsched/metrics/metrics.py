@@ -1,9 +1,10 @@
-"""Every metric under Volcano's name, labels and buckets, and a few of our own (spec 02 §20).
+"""The scheduler's metrics: Volcano's, with the same names, labels and buckets, and a few of vcsched's own (spec 02
+§20).
 
-One `Metrics` object is made by the daemon and handed on; there are no module globals, so that tests and several
-schedulers in a process do not share metrics. Durations are given in seconds and exposed in milliseconds, as the names
-say; a negative duration (clocks differ) counts as 0. Jobs and queues have classes of their own, since their series
-are removed when they are deleted.
+The daemon creates one `Metrics` object and passes it on. There are no module globals, so that tests and several
+schedulers in one process do not share metrics. Methods take durations in seconds, and the metrics expose them in
+milliseconds, as their names say. A negative duration, which clock skew can cause, counts as 0. The metrics of jobs and
+queues have classes of their own, which remove the series of a deleted job or queue.
 """
 
 import time
@@ -164,7 +165,7 @@ class Metrics:
     # -- sessions
 
     def observe_cycle(self, seconds: float) -> None:
-        """Record the duration of a whole session, up to handing over its status writes."""
+        """Record the duration of a whole session, including queueing its status writes for the I/O process."""
         self._cycle.observe(seconds)
 
     def observe_open(self, seconds: float) -> None:
@@ -220,7 +221,7 @@ class Metrics:
         self._gangs.at(action).inc()
 
     def set_configuration_valid(self, valid: bool) -> None:
-        """Record whether the configuration file is the one in force."""
+        """Record whether the configuration file is valid. If it is not, an earlier configuration is still in force."""
         self._file_valid = valid
         self._valid.set(valid and self._plugins_work)
 

@@ -6,9 +6,11 @@ from vcsched.metrics.series import PlainSeries
 
 
 class NamespaceUse(NamedTuple):
-    """The share and usage of one resource by one namespace in one queue.
+    """The fair-share figures of one namespace, for one resource in one queue.
 
-    `share` and `used` are in Volcano's units. `fraction` is relative to the whole cluster.
+    - `share`: the namespace's max-min share of the resource, in the units of Volcano's metrics.
+    - `used`: its decayed past usage, in those units times seconds.
+    - `fraction`: its past usage as a fraction of the whole cluster.
     """
 
     namespace: str

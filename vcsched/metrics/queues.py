@@ -1,10 +1,10 @@
 """Metrics of queues. The series of a queue are removed when the queue is deleted (spec 02 §20).
 
-For each queue, this module remembers every scalar resource that any metric family has shown. If an update of a family
-omits such a resource, its series is set to 0, so that dashboards show no outdated amount.
+Sessions do not set the gauges. A session only registers a function that sets them (`show`), and that function runs at
+the next scrape, in the thread that serves the scrape.
 
-A session only registers a function that writes the gauges. That function runs at the next scrape, in the thread that
-serves the scrape.
+Once a queue has had a series for a scalar resource, such as GPUs, an update without that resource sets the series to 0.
+Dashboards would otherwise keep showing the last amount.
 """
 
 from collections import deque
@@ -84,8 +84,10 @@ class QueueMetrics:
         memory_bytes: float,
         scalars: Mapping[str, float],
     ) -> None:
-        """Set a queue's amounts in one metric family. A scalar resource that is missing from `scalars` is set to 0 if
-        any family has ever shown it for this queue.
+        """Set one group of a queue's gauges, such as "allocated" or "deserved", for cpu, memory and the other
+        resources.
+
+        A resource that is missing from `scalars` is set to 0 if any group has ever had it for this queue.
         """
         self._queue_cpu[family].at(queue).set(milli_cpu)
         self._queue_memory[family].at(queue).set(memory_bytes)
@@ -107,12 +109,17 @@ class QueueMetrics:
         self._queue_overused.at(queue).set(overused)
 
     def evicted(self, queue: str, for_queue: str, action: str, deleted: bool) -> None:
-        """Count an eviction of a pod of one queue for a job of another ("" for none), and whether it succeeded."""
+        """Count the eviction of a pod of `queue`, made for a job of `for_queue` ("" if for no job).
+
+        `deleted` is false if the API server has refused the eviction.
+        """
         self.evictions.add(action, for_queue, "deleted" if deleted else "refused", queue)
 
     def gone(self, queue: str) -> None:
-        """Remove the series of a deleted queue. Call it only after the next session has ended, so that no pending
-        `show` function still names the queue.
+        """Remove the series of a deleted queue.
+
+        Call this only after a further session has ended. Until then, the function registered with `show` may still set
+        the queue's gauges, which would create the series again.
         """
         for label in ("queue", "for_queue"):
             self.evictions.drop_all(label, queue)

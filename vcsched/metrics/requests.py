@@ -1,4 +1,4 @@
-"""The metrics of Go's API client, `rest_client_*`, from what the I/O process has counted."""
+"""Metrics of the I/O process's requests to the API server, under client-go's names (`rest_client_*`)."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate

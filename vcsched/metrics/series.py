@@ -1,7 +1,7 @@
-"""Metrics with very many series, such as one for each of 90,000 jobs or for each pair of queues.
+"""Fast metrics for very many series, such as one for each of 90,000 jobs or for each pair of queues.
 
-`prometheus_client` needs 13 µs per series to write the text. With four series a job, a scrape would take five seconds,
-during which sessions are slow.
+`prometheus_client` needs 13 µs to format one series. With four series for each job, a scrape would take five seconds,
+and would slow down sessions by competing for the GIL. So the metrics here format their own text.
 """
 
 import re
@@ -13,9 +13,9 @@ _ESCAPES = {"\\": r"\\", '"': r"\"", "\n": r"\n"}
 
 
 class PlainSeries:
-    """A gauge or counter whose series are plain numbers until somebody scrapes; it writes its text itself.
+    """A labelled gauge or counter that stores plain numbers, and formats the Prometheus text itself when it is scraped.
 
-    `labels` are in alphabetical order, in which the library would write them.
+    Give `labels` in alphabetical order, which is the order that `prometheus_client` would write.
     """
 
     def __init__(self, name: str, help_: str, *labels: str, kind: str = "gauge") -> None:
@@ -55,9 +55,8 @@ def head(name: str, help_: str, kind: str) -> str:
 
 
 def number(value: float) -> str:
-    """Format a value as `prometheus_client` does. That is pure Python code, so a session thread can run during a
-    scrape.
-    """
+    """Format a sample value as `prometheus_client` does."""
+    # This is pure Python code, so the scrape gives up the GIL regularly and a session can run meanwhile.
     return str(floatToGoString(value))  # type: ignore[no-untyped-call]
 
 

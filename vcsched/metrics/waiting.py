@@ -1,4 +1,7 @@
-"""Gangs that wait, by queue and reason, and for how long: so that a queue in which nothing starts can be an alert."""
+"""Metrics of pending gangs: their number by queue and reason, and the longest wait in each queue.
+
+They allow an alert on a queue in which nothing starts.
+"""
 
 from collections import Counter
 from dataclasses import dataclass

@@ -1,4 +1,5 @@
-"""Job history and accounting, in a process of its own: `collect` watches, `store` has the database, `server` answers.
+"""The job history and usage accounting, which run in a process of their own.
 
-Clients import only `answers`, which loads no database library.
+`collect` turns watch events into records, `store` keeps the records in a database, and `server` answers queries about
+them. Clients import only `answers`, the schemas of the replies, which loads no database library.
 """

@@ -1,7 +1,7 @@
 """Authenticates requests to the history.
 
-Only the scheduler may ask, because each request states which namespaces its caller may see, and the history trusts that
-statement.
+Users query the history through the scheduler, which adds to each request the namespaces that the user may see. The
+history trusts that list, so only the scheduler may send requests.
 """
 
 import time
@@ -15,7 +15,7 @@ from vcsched.kube.reviews import TOKENS
 from vcsched.kube.serving import bearer_token
 
 AUDIENCE = "vcsched-history"
-"""The audience of tokens for the history. The API server does not accept them."""
+"""The audience of the service account tokens that the history accepts. The API server rejects such tokens."""
 _CACHED_S = 60.0
 _LOOPBACK = ("127.0.0.1", "::1")
 

@@ -18,7 +18,7 @@ from vcsched.formats import ANSWER
 PENDING, RUNNING, SUSPENDED = "Pending", "Running", "Suspended"
 COMPLETED, FAILED, CANCELLED = "Completed", "Failed", "Cancelled"
 UNKNOWN = "Unknown"
-"""The state of a job that disappeared during a gap."""
+"""The state of a job that disappeared while the history was not watching the cluster."""
 ENDED = (COMPLETED, FAILED, CANCELLED, UNKNOWN)
 STATES = (PENDING, RUNNING, SUSPENDED, *ENDED)
 
@@ -40,9 +40,9 @@ class Gap(Part, kw_only=True):
 
 
 class Answer(Part, tag_field="formatVersion", tag=ANSWER, kw_only=True):
-    """The base class of the history's answers, which says how complete the records are.
+    """The base class of the history's answers. Its fields say how complete the records are.
 
-    - `gaps`: the gaps that overlap the requested period.
+    - `gaps`: the times within the requested period in which the history may have missed jobs.
     - `recorded_since`: records before this time are incomplete.
     - `temporary_storage`: all records are lost when the history's pod is replaced.
     """
@@ -66,7 +66,7 @@ class Measured(Part, kw_only=True):
 
 
 class GpuLoad(Measured, kw_only=True):
-    """The load of a job since its start. `idle_warning` is the warning that is in force, or ""."""
+    """The GPU load of a job since its start. `idle_warning` is the job's current warning about idle GPUs, or ""."""
 
     namespace: str
     kind: str
@@ -75,9 +75,10 @@ class GpuLoad(Measured, kw_only=True):
 
 
 class GpuLoads(Answer, kw_only=True):
-    """`/history/gpus`: the jobs that have readings and have not ended. Parameters: the filters and `name`.
+    """The answer to `/history/gpus`: the unfinished jobs whose GPU load has been measured.
 
-    A scheduler without `--history-url` answers with an empty list, and waits only two seconds for the history.
+    The parameters are the filters and `name`. The scheduler waits only two seconds for the history. Without
+    `--history-url`, it answers with an empty list.
     """
 
     jobs: list[GpuLoad]
@@ -180,10 +181,10 @@ class Timeline(Answer, kw_only=True):
     """The answer to `/history/job?namespace=…&name=…`: the timeline of the latest job of that name, or 404.
 
     The parameter `kind`, in upper or lower case, narrows the choice. The parameter `uid` can replace `name`. `runs` has
-    the first 1,000 runs, and `run_count` counts all.
+    the first 1,000 runs of the job's pods, and `run_count` counts all.
 
-    `outcome` is set if the job belongs to a workflow or to an owner of an unknown kind. It is the one job that stands
-    for the result of all that owner's jobs:
+    A workflow, or an owner of an unknown kind, can have several jobs. If `job` has such an owner, `outcome` gives the
+    owner's overall result, in the form of one of its jobs:
 
     - a job that has not ended, if there is one;
     - or else the first job that has not completed;

@@ -40,9 +40,9 @@ class Coverage:
         self.storage = "temporary" if answer["temporaryStorage"] else "persistent"
 
     def cells(self) -> list[str]:
-        """Return the CSV cells that describe the coverage.
+        """Return the values of the CSV columns that say how much of the period was recorded.
 
-        All are text, so that a spreadsheet's sums do not include them.
+        All values are text, so that a spreadsheet does not add them to its sums.
         """
         span = [_stamp(self.since), _stamp(self.until)] if self.since < self.until else ["", ""]
         by_length = sorted(self.missing, key=_length_s, reverse=True)
@@ -53,11 +53,10 @@ class Coverage:
 
 
 def as_csv(answer: dict[str, Any], coverage: Coverage) -> str:
-    """Return a usage answer as CSV.
+    """Return a usage answer as CSV, with one row for each group of jobs.
 
-    The coverage is repeated in each row, since a comment or a footer would break CSV readers.
-
-    The columns for the load of GPUs come last, so that no column moves when readings begin.
+    Each row repeats the columns of `coverage`, since a comment or a footer would break CSV readers. The columns for GPU
+    load appear only if the load was measured. They come last, so that the other columns always have the same positions.
     """
     text, groupings, covered = io.StringIO(), answer["by"].split(","), [_inert(each) for each in coverage.cells()]
     is_doubtful = coverage.missing or coverage.storage == "temporary"

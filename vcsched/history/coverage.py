@@ -1,4 +1,7 @@
-"""The parts of a period for which sums may be too low. The history and its clients apply the same rule."""
+"""Finds the times within a period that the history has not recorded, and for which usage may be too low.
+
+The history and its clients share this code.
+"""
 
 from collections.abc import Iterable
 
@@ -9,10 +12,11 @@ NOT_OVER = "the period has not ended"
 
 
 def missing_parts(since: float, until: float, *, recorded: tuple[float, float], gaps: Iterable[Gap]) -> list[Gap]:
-    """Return the intervals between `since` and `until` that have no records, sorted by start. These are the `gaps`, and
-    the times outside `recorded`.
+    """Return the intervals between `since` and `until` that have no records, sorted by start.
 
-    A history that was erased looks like a new one, so the time before its first record always counts as missing.
+    These are the `gaps`, and the times before and after `recorded`, the start and end of the history's records. The
+    time before the first record counts as missing even in a new installation, which cannot be told from an erased
+    database.
     """
     parts = [
         Gap(since=since, until=recorded[0], cause=NO_RECORDS),

@@ -1,9 +1,10 @@
-"""Deletes finished jobs some time after their end, if an administrator has asked for that.
+"""Deletes finished jobs from the cluster some days after their end, if an administrator has enabled that.
 
-Only shelved jobs are candidates, so all their pods have ended and no job waits for them. Nothing is remembered between
-passes. The database says whether a job is recorded and when it ended. The API server confirms that the job has not
-changed since. A job is kept if it, or an object that belongs to it, owns a PersistentVolumeClaim, because Kubernetes
-would delete the claim too.
+Only shelved jobs are considered. All pods of a shelved job have ended, and no other job depends on it. A job is deleted
+only if the database has recorded its end, and the live object still shows the same state. Nothing is remembered between
+passes.
+
+A job is kept if any of its objects owns a PersistentVolumeClaim, because Kubernetes would delete the claim too.
 """
 
 import asyncio
@@ -43,8 +44,8 @@ class _Claims(msgspec.Struct):
 class Deleter:
     """Deletes jobs from the cluster `after_days` days after they have ended.
 
-    `shelf` returns the ended jobs. It returns None while the cluster is not being observed, and until all ended jobs
-    have been checked against the database.
+    `shelf` returns the shelved jobs, which are the candidates. It returns None while deleting is unsafe: when the
+    watches are down, or when some ended jobs may not be in the database yet.
     """
 
     def __init__(self, client: Client, read: Read, shelf: Callable[[], EndedJobs | None], after_days: int) -> None:
@@ -55,7 +56,7 @@ class Deleter:
         self._recorder = Recorder(client, "vcsched-history")
 
     async def delete_due(self, now: float) -> None:
-        """Delete the ended jobs whose time is up, in one pass. Stop early if a gap in the observation begins."""
+        """Make one pass over the ended jobs, and delete those that are old enough. Stop if the watches break."""
         shelf, refused = self._shelf(), set[Resource]()
         claim_owners: dict[str, set[str]] = {}
         names = shelf.names() if shelf is not None else []

@@ -1,7 +1,7 @@
-"""The two loops of the history: one collects changes, the other writes them. Neither waits for the other.
+"""The history's two main loops: one collects changes from the watches, and one writes them to the database.
 
-Each transaction stores the changes, and the time up to which the cluster was observed. After a crash, the gap in the
-records begins at that time.
+Neither loop waits for the other. Each transaction also stores the time up to which the cluster was observed. After a
+crash, that time marks the start of the gap in the records.
 """
 
 import asyncio
@@ -47,7 +47,7 @@ NO_DATABASE = "the database was unavailable"
 
 
 class Recording:
-    """Records the cluster in the database, from `run` until it is cancelled."""
+    """Watches the cluster and records its jobs in the database, for as long as `run` runs."""
 
     def __init__(self, engine: Engine, client: Client, settings: Settings) -> None:
         self._engine = engine
@@ -66,10 +66,9 @@ class Recording:
         return "the database is unavailable" if self._outage else "" if self._observed else "the lists are incomplete"
 
     def unwritten_gap(self) -> str:
-        """Return the cause of a current gap in the records that the database does not know about, because writes fail
-        or are stuck.
+        """Return `NO_DATABASE` while writes to the database fail or hang, and otherwise "".
 
-        Return "" if there is none.
+        The records then have a gap that cannot be stored, so answers get its cause from this method.
         """
         hangs = self._busy_since is not None and time.time() - self._busy_since > HANGING_S
         return NO_DATABASE if self._outage or hangs else ""
@@ -116,9 +115,9 @@ class Recording:
             log.warning("a gap begins: %s", cause)
 
     async def _with_older(self, intake: Intake, batch: Batch, now: float) -> Batch:
-        """Add records for some jobs that ended before the first lists to a batch.
+        """Extend `batch` with records of some jobs that had ended before the watches started, and return it.
 
-        Add none while the database is falling behind.
+        Add nothing while the database is down or has a backlog of writes.
         """
         if intake.unchecked and self._outage is None and self._unwritten.size() < _FEW_UNWRITTEN:
             batch.add(await intake.check_some(now))
@@ -147,10 +146,7 @@ class Recording:
         return self._intake.ended_jobs if self._intake is not None and not self._intake.unchecked else None
 
     async def _read[T](self, work: Callable[[Engine], T]) -> T:
-        """Run a query in a thread, retrying until it succeeds.
-
-        Outages are not logged here, since the writing loop does that.
-        """
+        """Run a query in a thread, retrying until it succeeds. Failures are left for the writing loop to log."""
         while True:
             with suppress(SQLAlchemyError):
                 return await asyncio.to_thread(work, self._engine)

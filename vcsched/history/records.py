@@ -1,4 +1,7 @@
-"""What the collector hands to the store. A record has the fields of one row, and writing it twice changes nothing."""
+"""The records that `collect` produces and `store` writes to the database.
+
+Each record is one whole table row, so writing it twice is harmless.
+"""
 
 from typing import Any
 
@@ -9,15 +12,18 @@ from vcsched.kube.keys import REASON_NODE_LOST
 from vcsched.kube.workloads.failures import Exit, failed_first
 
 OPEN = 1e12
-"""The end time of a job or run that has not ended.
+"""The end time of a job or pod that has not ended: a time in the far future.
 
-Unlike NULL, it lets one index range find all that overlaps a period.
+With this value instead of NULL, the single index range `ended >= since` also finds whatever is still running.
 """
 
 EVICTED, DELETED, DEADLINE = "Evicted", "Deleted", "DeadlineExceeded"
 """Values of `RunRecord.reason`."""
 LOST_NODE = (REASON_NODE_LOST, "DeletionByPodGC")
-"""The causes that mean a lost node. Unless such a run has an exit code, its pod may still be running."""
+"""The values of `RunRecord.cause` that mean that the pod's node was lost.
+
+Such a pod may still be running, unless its record has an exit code.
+"""
 
 
 class RunRecord(msgspec.Struct, kw_only=True):
@@ -91,9 +97,10 @@ class Failure(msgspec.Struct, frozen=True):
 
 
 class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
-    """The collector's working state for a job, which is stored so that the collector can continue after a restart.
+    """What the tracker remembers about a job between events, such as its last failure and eviction.
 
-    Only the failures and `steps_of` are kept once the job's objects are gone.
+    It is stored with the job's record, so that tracking can continue after a restart. Once the job's objects are gone,
+    only the failures and `steps_of` are kept.
     """
 
     key: str = ""  # this and the next three: see `Identity`
@@ -116,7 +123,7 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
     idle_warning: str = ""  # the one that is in force
 
     def first_failures(self) -> list[Exit]:
-        """Return the failures that came first in the job's latest attempt, as `failed_first` selects them."""
+        """Return the pod failure that came first since the job last restarted, or several if they are tied."""
         return failed_first(each.exit for each in (self.failure, *self.peers) if each is not None)
 
 
@@ -156,7 +163,7 @@ class JobRecord(msgspec.Struct, kw_only=True):
 
 
 def ending_text(*clauses: str) -> str:
-    """Return the message of an ended job, from an array's task counts and the cause of the end."""
+    """Join the non-empty clauses of an ended job's message, such as an array's task counts and the cause of the end."""
     return "; ".join(filter(None, clauses))
 
 
@@ -185,7 +192,7 @@ class Batch(msgspec.Struct, kw_only=True):
         return len(self.jobs) + len(self.runs) + len(self.readings) + len(self.objects) + len(self.gaps)
 
     def add(self, later: Batch) -> None:
-        """Take in later changes."""
+        """Merge a later batch into this one. Where both have the same row, the later version wins."""
         self.jobs |= later.jobs
         self.runs |= later.runs
         self.readings |= later.readings

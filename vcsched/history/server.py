@@ -1,4 +1,7 @@
-"""Answers the scheduler, which posts a caller's parameters together with the namespaces that the caller may see."""
+"""The history's HTTP routes. Only the scheduler calls them, on behalf of users.
+
+Each request has the user's query parameters, and the namespaces that the user may see.
+"""
 
 import asyncio
 import logging
@@ -41,7 +44,11 @@ class _Posted(msgspec.Struct):
 def answer_routes(
     engine: Engine, admits: Admits, open_gap: Callable[[], str] = lambda: "", *, is_temporary: bool = False
 ) -> list[web.RouteDef]:
-    """Return the routes of `ANSWERS`. They have threads of their own, so that slow questions cannot delay a write."""
+    """Return an HTTP route for each entry in `ANSWERS`.
+
+    `admits` authenticates a request. For `open_gap` and `is_temporary`, see `Query`. Queries run in a thread pool of
+    their own, so that slow ones cannot delay writes to the database.
+    """
     threads = ThreadPoolExecutor(_READERS, "reader")
 
     def read(name: str, posted: _Posted, cause: str) -> bytes:

@@ -1,4 +1,4 @@
-"""How the history and the commands list ranks and the failed tasks of an array."""
+"""Formats lists of ranks and of failed array tasks as ranges, for the history and the commands."""
 
 from collections.abc import Iterable
 from itertools import groupby
@@ -12,9 +12,9 @@ def ranges_of(numbers: Iterable[int]) -> list[str]:
 
 
 def failed_tasks_text(tasks: Iterable[int]) -> str:
-    """Return a hint with the `--array` option that submits these tasks again, or "" for none.
+    """Return a text such as "failed tasks: --array 2-4,7" for submitting these tasks again, or "" for no tasks.
 
-    A single task is written as `5-5`, because `5` would mean five tasks.
+    A single task is written as `5-5`, because `--array 5` would mean five tasks.
     """
     listed = ",".join(ranges_of(tasks))
     return listed and f"failed tasks: --array {listed}" + f"-{listed}" * listed.isdigit()

@@ -1,1 +1,1 @@
-"""Turns what the API server shows into records: `watches` feeds the `tracker`, which uses the other modules."""
+"""Turns watch events into job records. `watches` sends the events to `tracker`, which uses the other modules."""

@@ -1,4 +1,4 @@
-"""The watched objects other than pods."""
+"""An in-memory index of the objects that the history watches, except pods."""
 
 from typing import Any
 
@@ -54,7 +54,7 @@ class Catalogue:
             self.workloads.add(kinds.from_metadata(source, resource.api_version, obj.metadata))
 
     def remove(self, uid: str) -> None:
-        """Forget an object, but not a successor of the same name."""
+        """Remove the object with this uid from the index. A newer object with the same name stays."""
         self.device_types.remove(uid)
         self._vcjobs.pop(uid, None)
         self.restricted_queues.discard(uid)

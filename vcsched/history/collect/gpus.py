@@ -22,7 +22,10 @@ _MODEL = re.compile(
     re.IGNORECASE,
 )
 _RENAMED = re.compile(r"nvidia\.com/[-.a-z0-9]+")
-"""Any name that the configuration of NVIDIA's device plugin admits. Network cards and HAMi's amounts look the same."""
+"""Matches any resource name that NVIDIA's device plugin can be configured to use for GPUs.
+
+It also matches resources that are not GPUs, such as network cards and HAMi's `nvidia.com/gpumem`.
+"""
 _NETWORK = re.compile(
     r"/.*(rdma|sriov|roce|hostdev|mlnx|mlx|mellanox|infiniband|connectx|bluefield"
     r"|(?<![a-z])(nic|net|network|eth|ib|vf|sf|cx|bf|dpu|rail|nvswitch)s?(?![a-z]))",
@@ -35,21 +38,23 @@ _VGPU, _GPU_SHARE = Vgpu(NvidiaConfig()), GpuShare(by_memory=True)
 
 
 def gpus_of(known: Catalogue, pod: Pod, request: Mapping[str, float]) -> float:
-    """Return the GPUs of a pod with this request. Shared cards and DRA devices count once they are allocated."""
+    """Return how many GPUs a pod holds. `request` has the pod's resource requests, in thousandths.
+
+    Shares of cards and DRA devices count only after they have been allocated to the pod.
+    """
     gpus = sum(amount / 1000 * _gpus_per_unit(name) for name, amount in request.items())
     if (node := known.get(Node, pod.spec.node_name)) is not None:
         with suppress(SharingError):
             gpus += _shared(pod, node, request)
     gpus += sum(_mig_share(each.device) or 1 for each in _claimed(known, pod))
-    return gpus or _renamed(pod, request)
+    return gpus or _gpus_under_custom_names(pod, request)
 
 
 def gpu_type_of(known: Catalogue, pod: Pod) -> str | None:
-    """Return the GPU type of a placed pod, as the scheduler names it. Several types are joined by commas. Return None
-    if no type is known.
+    """Return the GPU type of a bound pod, as the scheduler names it, or None if the type is unknown.
 
     The type comes from the node's label, or else from the node's DRA devices. If the node's devices have several types,
-    the devices that the pod has claimed decide.
+    the devices that the pod has claimed decide. Several types are joined by commas.
     """
     devices = known.device_types.of_node(pod.spec.node_name)
     types = set(devices.values())
@@ -60,10 +65,11 @@ def gpu_type_of(known: Catalogue, pod: Pod) -> str | None:
     return ",".join(sorted(types)) or None
 
 
-def _renamed(pod: Pod, request: Mapping[str, float]) -> float:
-    """Return how many GPUs a pod requests under custom `nvidia.com/` names.
+def _gpus_under_custom_names(pod: Pod, request: Mapping[str, float]) -> float:
+    """Return how many GPUs a pod requests under custom resource names that start with `nvidia.com/`.
 
-    This is the fallback if no known name matches.
+    NVIDIA's device plugin lets an administrator rename `nvidia.com/gpu`. Use this count only if the pod has no GPUs
+    under a well-known name.
     """
     names = [name for name in request if _RENAMED.fullmatch(name) and not _is_no_gpu(name)]
     if keys.NETWORKS in pod.metadata.annotations and not any(map(_NETWORK.search, request)):

@@ -1,4 +1,4 @@
-"""Which job a pod, a PodGroup or a workload belongs to. Membership and names come from the scheduler's functions."""
+"""Determines which job a pod, a PodGroup or a workload belongs to, by the same rules as the scheduler."""
 
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -21,14 +21,15 @@ from vcsched.model.workloads.podgroup import Obstacle, chain_of, leaves
 
 @dataclass(slots=True)
 class Identity:
-    """The job that a pod, PodGroup or workload belongs to, as far as that one object shows.
+    """Identifies and describes the job that a pod, PodGroup or workload belongs to.
 
-    - `key`: the uid of the object that the job is named after. The key stays the same when a controller adds or removes
-      a PodGroup. A gang without an object of its own has the scheduler's job key.
-    - `anchors`: the uids of the objects that keep the job alive while it has no pods.
-    - `owner`: the anchor that reports the job's state, or "".
-    - `steps_of`: the uid of the workflow, or of the owner of an unknown kind, that the job is named after. Other jobs
-      may be named after the same owner.
+    - `key`: the uid of the object whose name the job has, such as a Job. The key stays the same when a controller adds
+      or removes a PodGroup. If no single object stands for the gang, `key` is the scheduler's key for the job.
+    - `anchors`: the uids of the job's workloads and PodGroups. While one of them exists, the job is tracked even if it
+      has no pods.
+    - `owner`: the uid of the workload whose status gives the job's state, or "".
+    - `steps_of`: if the job is a step of a workflow, the workflow's uid. All steps have the workflow's name. An owner
+      of an unknown kind is treated as a workflow.
     """
 
     key: str
@@ -46,7 +47,7 @@ class Identity:
 
 
 def of_pod(known: Catalogue, pod: Pod) -> Identity | None:
-    """Return the job of a pod, or None while the pod waits for a group that does not exist."""
+    """Return the job that a pod belongs to, or None if the pod is unbound and names a group that does not exist."""
     meta = pod.metadata
     known.workloads.looked_up = []  # only the scheduler reads it
     member, group = known.workloads.member(pod), known.get(PodGroup, podflags.job_key(pod))
@@ -85,7 +86,10 @@ def _steps_of(found: Identity, pod: Pod, member: Member | None) -> str:
 
 
 def without_pods(known: Catalogue, obj: Object, scheduler_names: tuple[str, ...]) -> Identity | None:
-    """Return the job that a PodGroup or workload stands for even before it has pods, or None if it is not a job."""
+    """Return the job that a PodGroup or workload represents, or None if the object is not a job of its own.
+
+    This lets the history record a job that has no pods yet.
+    """
     if isinstance(obj, PodGroup) and not is_generated(obj.metadata.name, obj.metadata):
         return _completed(known, _of_group(known, obj), obj)
     if isinstance(obj, Workload) and obj.summary is not None and obj.summary.scheduler in scheduler_names:

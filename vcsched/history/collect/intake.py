@@ -1,6 +1,7 @@
-"""Passes the events of one set of watches (`Watches`) to the tracker.
+"""Passes watch events to the tracker, which keeps the job records.
 
-Ended jobs are shelved. If a shelved job changes, its record is loaded from the database again.
+To save memory, ended jobs are shelved and the tracker drops their records. If a shelved job changes, its record is
+loaded from the database again.
 """
 
 import time
@@ -19,7 +20,7 @@ from vcsched.kube.objects import Object, Workload
 from vcsched.kube.watch.ended_jobs import EndedJobs, name_of
 
 Read = Callable[[Callable[[Engine], Any]], Awaitable[Any]]
-"""Runs a function on the database, and returns its result."""
+"""An async function that calls its argument with the database engine, and returns the result."""
 
 NAMES_AT_ONCE = 600
 _SLICE_S = 0.25
@@ -28,8 +29,9 @@ _SLICE_S = 0.25
 class Intake:
     """Passes watch events to the tracker, and shelves ended jobs to save memory.
 
-    `unchecked` has the names of the objects that were shelved during the first lists. Such a job may have no record: it
-    may have ended while the history was not running, or before the history was installed.
+    Jobs that have already ended when the watches start are shelved without reaching the tracker. The database may lack
+    such a job, for example if it ended before the history was installed. `unchecked` has the name hashes (`name_of`) of
+    their objects, until `check_some` has looked them up in the database.
     """
 
     def __init__(self, tracker: Tracker, read: Read, steady: Callable[[], float] = time.monotonic) -> None:
@@ -41,18 +43,21 @@ class Intake:
         self._gap = 0.0
 
     def gather(self, messages: Sequence[Inbound]) -> None:
-        """Process some of the messages of the first lists."""
+        """Buffer messages of the watches' initial lists until `catch_up`. Objects that have ended are shelved."""
         self._listed += self.ended_jobs.take(messages)
 
     async def catch_up(self, now: float, gap: float) -> Batch:
-        """Return the changes that follow from the complete lists. `gap` is when the cluster was last observed."""
+        """Pass the complete initial lists to the tracker, and return the changed records.
+
+        `gap` is the time at which the history last observed the cluster, before these lists.
+        """
         messages, self._listed = self._listed + self.ended_jobs.listed(), []
         self.unchecked, self._gap = self.ended_jobs.names(), gap
         await self._resume(messages)  # one that had ended may run again
         return self._tracker.catch_up(messages, now, gap)
 
     async def take(self, messages: Sequence[Inbound], now: float) -> Batch:
-        """Return the changes that follow from events, and from the jobs that are shelved now."""
+        """Pass watch events to the tracker, shelve the ended jobs that are due, and return the changed records."""
         batch = self._tracker.retire(self.ended_jobs.shelve_due(), now)
         passed, given = self.ended_jobs.take(messages), set(map(id, messages))
         await self._resume([each for each in passed if id(each) not in given])
@@ -60,9 +65,10 @@ class Intake:
         return batch
 
     async def check_some(self, now: float) -> Batch:
-        """Look for shelved jobs that have no record in the database, and return new records for them.
+        """Find shelved jobs that the database lacks, and return new records for them.
 
-        One call checks names from `unchecked` for a short time only, and stops as soon as it has found such jobs.
+        One call works through `unchecked` for a fraction of a second, and stops early once it has found such jobs. Call
+        it repeatedly until `unchecked` is empty.
         """
         until, missing = time.monotonic() + _SLICE_S, list[Object]()
         while self.unchecked and not missing and time.monotonic() < until:
@@ -78,8 +84,9 @@ class Intake:
         return batch
 
     async def _resume(self, messages: Sequence[Inbound]) -> None:
-        """Load the stored records of the objects in `messages` into the tracker, if the tracker has dropped those
-        records.
+        """Reload from the database the job records that the tracker needs in order to process `messages`.
+
+        The tracker drops a job's record when the job is shelved, and needs the record again if the job changes.
         """
         objects = [each.obj for each in messages if type(each) is Upsert]
         uids = [obj.metadata.uid for obj in objects if _may_have_record(obj) and not self._tracker.knows(obj)]

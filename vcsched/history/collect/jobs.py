@@ -29,14 +29,17 @@ FIRST_NOTES, LAST_NOTES = 10, 20
 _ENDINGS = {CANCELLED: "it was deleted or stopped", UNKNOWN: "it disappeared during a gap in the history"}
 _STOPS = {DEADLINE: "it reached its time limit", keys.REASON_IDLE: "it was ended because its GPUs were idle"}
 AFTER_STOP_S = 120.0
-"""A pod that ends within this time after its queue has ended the job was a peer or a replacement, not a new attempt."""
+"""How long a job's pods may keep ending after a queue's rule, such as a time limit, has stopped the job.
+
+If a pod ends later than this, the job is taken to have run again, and is no longer recorded as stopped.
+"""
 _STATE_AFTER = {EVICTED: FAILED, DELETED: CANCELLED, UNKNOWN: UNKNOWN, COMPLETED: COMPLETED}
 
 
 def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: float, gap: float | None) -> None:
-    """Recompute a job's record from its pods and its owner.
+    """Recompute a job's record from its pods and from the workload that owns them.
 
-    `gap` is set while the history catches up after a period without observation, and is the start of that period.
+    `gap` is normally None. While the history catches up after an outage, it is the time at which the outage began.
     """
     summary, progress = known.summary(job.progress.owner), job.progress
     if known.restricted_queues:
@@ -117,7 +120,8 @@ def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None
 def _was_stopped(job: JobRecord, state: str, summary: Summary | None) -> bool:
     """Return whether a job was ended by a rule of its queue, such as a time limit.
 
-    The job's owner may then appear as suspended, stopped or deleted.
+    `state` is what the job's objects show. It does not reveal the cause, since a job that was ended in this way can
+    look suspended, cancelled or deleted.
     """
     progress = job.progress
     if not progress.stop_reason or state in (PENDING, RUNNING) or (summary is not None and state == COMPLETED):
@@ -167,20 +171,18 @@ def _wait(job: JobRecord, pods: Collection[TrackedPod], group: PodGroup | None, 
 
 
 def _note_images(job: JobRecord, pods: Collection[TrackedPod], now: float) -> None:
-    """Add a timeline entry, once, for each image that cannot be pulled.
-
-    The entry's time is not rounded, so that it sorts after a start in the same second.
-    """
+    """Add an entry to a job's timeline for each image that its pods cannot pull, once for each image."""
     for image in sorted({pod.missing_image for pod in pods} - {""}):
         message = f"the image {image} cannot be pulled"
         if all(note.message != message for note in job.notes):
+            # The time is not rounded down, so that the entry sorts after a start in the same second.
             add_note(job, Entry(at=now, what="waiting", reason="ErrImagePull", message=message))
 
 
 def add_note(job: JobRecord, entry: Entry) -> None:
-    """Append an entry to a job's timeline notes, keeping only the first `FIRST_NOTES` and the last `LAST_NOTES`.
+    """Append an entry to a job's timeline, keeping only the first `FIRST_NOTES` and the last `LAST_NOTES`.
 
-    The timeline later sorts entries among the API's timestamps, which are in whole seconds.
+    The entry is later sorted by time among pod starts and evictions, whose timestamps are in whole seconds.
     """
     notes = [*job.notes, entry]
     job.notes = notes[:FIRST_NOTES] + notes[FIRST_NOTES:][-LAST_NOTES:]

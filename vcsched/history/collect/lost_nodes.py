@@ -1,4 +1,4 @@
-"""Follows the pods of a job on nodes that are not ready, whose kubelets may never report their end."""
+"""Records what happens to a job's pods on nodes that are not ready, where no kubelet may report the pods' end."""
 
 from collections.abc import Collection
 
@@ -15,9 +15,10 @@ from vcsched.model.work import unix_time
 
 
 def follow(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: float) -> list[RunRecord]:
-    """Add a timeline entry for each node that is not ready and has a pod of the job.
+    """Add an entry to a job's timeline for each node that runs one of its pods and is not ready.
 
-    If the job has ended or is gone, also end the run records of the pods on those nodes, and return those records.
+    If the job has ended or was deleted, also record the pods on those nodes as ended. Return the `RunRecord`s of the
+    pods that this call has recorded as ended.
     """
     if not known.down_nodes:
         return []

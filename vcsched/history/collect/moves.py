@@ -1,4 +1,7 @@
-"""Detects edits that move a job to another queue. Most such edits change none of the job's pods."""
+"""Detects that a job has moved to another queue.
+
+A move is usually an edit of a workload, PodGroup or namespace, which causes no event for the job's pods.
+"""
 
 from collections.abc import Mapping
 
@@ -14,7 +17,11 @@ from vcsched.kube.objects import Object, Pod, PodGroup
 
 
 class Moves:
-    """Keeps one sample pod for each unfinished job. After an edit, the job's queue is derived again from that pod."""
+    """Finds the new queue of jobs after a workload, PodGroup or namespace was edited.
+
+    A job's queue is computed from a pod and the pod's owners. For that purpose, this class keeps one pod of each
+    unfinished job as a sample.
+    """
 
     def __init__(self) -> None:
         self.stale: set[str] = set()  # the keys of jobs that may have moved
@@ -22,10 +29,10 @@ class Moves:
         self._groupless: set[str] = set()  # jobs whose pods name a group that is not known yet
 
     def note_pod(self, key: str, pod: Pod, members: Mapping[str, TrackedPod]) -> None:
-        """Consider a waiting or running pod as the sample of the job `key`.
+        """Keep a waiting or running pod as the sample from which the queue of the job `key` is computed.
 
-        A pod that names a queue decides for its whole gang. So such a sample is never replaced by a pod that names no
-        queue.
+        If any pod of a gang names a queue, that queue applies to the whole gang. So a pod that names a queue is
+        preferred as the sample. `members` has the job's pods by uid.
         """
         old = self._samples.get(key)
         if old is None or _names(old) != _names(pod):
@@ -50,16 +57,16 @@ class Moves:
             self.stale.update(key for key, pod in self._samples.items() if pod.metadata.namespace in namespaces)
 
     def note_open_queues(self) -> None:
-        """Record that no queue is restricted any more.
+        """Mark every job's queue for recomputation, because no queue has `allowedNamespaces` restrictions any more.
 
-        Every job's queue is then derived again, so that moves that were denied take effect.
+        A job that was not allowed to move to a restricted queue may now be in that queue.
         """
         self.stale.update(self._samples)
 
     def take_queue(self, key: str, job: JobRecord, members: Mapping[str, TrackedPod], known: Catalogue) -> str | None:
-        """Derive the queue of a job that is marked as `stale`, and clear the mark.
+        """Recompute and return the queue of the job `key` if the job is in `stale`, and remove it from that set.
 
-        Return None if the job is not stale, has ended, or has lost its owner or PodGroup.
+        Return None if the job is not in `stale`, has ended, or has lost its owner or PodGroup.
         """
         owner = job.progress.owner
         if key not in self.stale:

@@ -1,4 +1,4 @@
-"""The fields that the history reads beyond the scheduler's: how containers and vcjobs have ended."""
+"""Pod and vcjob types with extra status fields that only the history reads, such as containers' exit codes."""
 
 from datetime import datetime
 from typing import Any
@@ -56,7 +56,7 @@ class DetailedPod(pod.Pod, frozen=True, kw_only=True):
 
 
 class Vcjob(VolcanoJob, frozen=True, kw_only=True):
-    """A vcjob with its status. It is no `Workload`, since it has a PodGroup."""
+    """A vcjob with its full status. It is not a `Workload`, the type for objects from which gangs are derived."""
 
     status: dict[str, Any] | None = None  # type: ignore[assignment]
 
@@ -68,5 +68,5 @@ class Vcjob(VolcanoJob, frozen=True, kw_only=True):
 
 
 def seconds(time: datetime | None, otherwise: float) -> float:
-    """Return a time in Unix seconds."""
+    """Return a time in Unix seconds, or `otherwise` if it is None."""
     return otherwise if time is None else time.timestamp()

@@ -1,6 +1,7 @@
-"""The time up to which the cluster is known to have been observed. A gap begins there.
+"""Tracks the time up to which the watches are known to have delivered all events.
 
-The clock alone does not tell, because a dead watch looks like a quiet one, and the process may have been paused.
+If the history crashes or loses its watches, the gap in its records begins at that time. The time of the failure itself
+would be too late: a dead watch looks like a quiet one, and the process may have been paused.
 """
 
 from vcsched.kube.settings import Pace
@@ -10,9 +11,9 @@ _SILENT_S = 2 * Pace().silence_s  # by then, a watch without bookmarks has been 
 
 
 class Observed:
-    """Tracks the time up to which one set of watches (`Watches`) has certainly observed the cluster.
+    """Tracks the time up to which the watches are known to have delivered all events.
 
-    Tracking starts with the first lists.
+    `listed_at` is the time at which their initial lists were complete.
     """
 
     def __init__(self, listed_at: float) -> None:

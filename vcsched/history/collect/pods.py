@@ -1,4 +1,4 @@
-"""Follows one pod: what it requests, why it waits, and how its run begins and ends."""
+"""Tracks one pod: what it requests, why it waits, and when and how it starts and ends."""
 
 from collections.abc import Callable
 from contextlib import suppress
@@ -29,8 +29,9 @@ _ONE_EVICTION_S = 60.0  # pods that ran together and go within this time are one
 
 
 def as_text(text: str) -> str:
-    """Return a text from an object in the form in which it is stored: limited in length, and without NUL characters,
-    which PostgreSQL refuses.
+    """Return a text from an API object in a form that the database can store.
+
+    The text is truncated, and unprintable characters are escaped, because PostgreSQL refuses NUL.
     """
     return printable(text[:_LONGEST_TEXT])
 
@@ -54,7 +55,10 @@ def _has_exited(pod: DetailedPod) -> bool:
 
 
 class TrackedPod:
-    """Follows one pod of `job`, and updates the job's `progress`. `run` is None until the pod is on a node."""
+    """Tracks one pod of `job`, and records the pod's start, failure, eviction and end in `job.progress`.
+
+    `run` is the record of the pod's time on a node. It is None until the pod is bound.
+    """
 
     def __init__(self, job: JobRecord, role: str, run: RunRecord | None = None) -> None:
         self.job, self.role, self.run = job, role, run
@@ -128,7 +132,7 @@ class TrackedPod:
     def end(self, at: float, reason: str) -> None:
         """Record that the pod ended at the time `at`, unless an end is already recorded.
 
-        If the pod is marked as evicted, the eviction overrides any `reason` but Completed.
+        If the pod was being evicted and did not complete, the recorded reason is Evicted instead of `reason`.
         """
         run, progress = self.run, self.job.progress
         if run is not None:
@@ -185,9 +189,9 @@ class TrackedPod:
                 self._is_measured = pod.status.phase != "Pending"
 
     def _note_stop(self, run: RunRecord, at: float) -> None:
-        """Record that a rule of the queue, such as a time limit, ends the whole job.
+        """Record that the pod's job is being stopped by a rule of its queue, such as a time limit.
 
-        In an array that is not a gang, only this pod's task ends.
+        Do nothing if the job is an array that is not a gang. There the rule stops only this pod, and the job goes on.
         """
         if run.task is None or self.job.min_member > 1:
             progress = self.job.progress
@@ -229,10 +233,10 @@ class TrackedPod:
             self.end(at, COMPLETED)
 
     def _note_failure(self, run: RunRecord, at: float, reason: str, exit_code: int | None) -> None:
-        """Record a pod's failure in its job's progress.
+        """Record a pod's failure in its job's progress, so that the history can later say which pod failed first.
 
-        Only failures of the latest attempt are kept, for `failed_first`: the two earliest for each combination of
-        reason and exit code.
+        Failures from before the job's latest restart are dropped. Of the failures with the same reason and exit code,
+        only the two earliest are kept.
         """
         progress = self.job.progress
         new = Failure(run.pod, run.started, at, as_text(reason or "Error"), exit_code, run.task)

@@ -1,4 +1,7 @@
-"""Turns watch events into changes of records. It keeps a job until it is deleted or shelved, and does no I/O."""
+"""Turns watch events into changes of job records, without any I/O.
+
+A job's record stays in memory until the job is deleted or shelved.
+"""
 
 import logging
 from collections.abc import Callable, Collection, Container, Iterator, Sequence
@@ -32,13 +35,14 @@ MOST_LABELS = 64
 class Tracker:
     """Keeps the records of jobs and pods in memory, and updates them from watch events.
 
-    It starts from the records that `store.writes.tracked` returns. Jobs are indexed by namespace and `Identity.key`.
-    The namespace is needed because a pod in any namespace could name the uid of an owner that is not watched.
+    `stored` has the records to start from, as `store.writes.tracked` returns them.
     """
 
     def __init__(self, settings: Settings, stored: Batch) -> None:
         self._settings = settings
         self._known = Catalogue(settings.gangs_from)
+        # Jobs are indexed by namespace and `Identity.key`. With the key alone, a pod could join a job in another
+        # namespace by naming the uid of that job's owner, if the owner's kind is not watched.
         self._jobs: dict[str, JobRecord] = {}
         self._members: dict[str, dict[str, TrackedPod]] = {}
         self._pods: dict[str, TrackedPod] = {}
@@ -63,7 +67,7 @@ class Tracker:
 
     @property
     def known(self) -> Catalogue:
-        """The objects other than pods."""
+        """The index of all watched objects other than pods."""
         return self._known
 
     def jobs_and_pods(self) -> Iterator[tuple[JobRecord, Collection[TrackedPod]]]:
@@ -79,17 +83,17 @@ class Tracker:
             self._changed.add(_key(job))
 
     def uids(self) -> set[str]:
-        """Return the uids of the objects that records are kept for."""
+        """Return the uids of the pods, workloads and PodGroups of all tracked jobs."""
         return {*self._pods, *self._anchored}
 
     def knows(self, obj: Object) -> bool:
-        """Return whether a record is kept for an object."""
+        """Return whether an object is a pod, workload or PodGroup of a tracked job."""
         return obj.metadata.uid in self._pods or obj.metadata.uid in self._anchored
 
     def retire(self, shelved: Sequence[Object], now: float) -> Batch:
-        """Stop tracking the ended jobs of the `shelved` objects, and return the changes.
+        """Drop from memory the ended jobs whose objects are all in `shelved`, and return the records to write.
 
-        Their stored records keep all that `resume` needs.
+        Those records are complete enough for `resume` to track the jobs again.
         """
         uids = dict.fromkeys(obj.metadata.uid for obj in shelved)
         keys = {_key(self._pods[uid].job) for uid in uids if uid in self._pods}
@@ -104,9 +108,10 @@ class Tracker:
         return self.take([Deleted(type(obj), key_of(obj), obj.metadata.uid) for obj in shelved], now)
 
     def resume(self, stored: Batch, existing: Container[str]) -> None:
-        """Track jobs again that `retire` has dropped, using their `stored` records.
+        """Start tracking shelved jobs again, from their records in the database (`stored`).
 
-        `existing` has the uids of the jobs' objects. Those objects must be passed to `take` next.
+        `existing` has the uids of the jobs' objects that still exist. The caller must pass those objects to `take`
+        next.
         """
         stored.jobs = {uid: job for uid, job in stored.jobs.items() if job is not None and job.progress.key}
         for job in filter(None, stored.jobs.values()):
@@ -118,10 +123,10 @@ class Tracker:
         self._load(stored)
 
     def catch_up(self, messages: Sequence[Inbound], now: float, gap: float) -> Batch:
-        """Apply complete lists of all kinds after a gap, and return the changed records.
+        """Apply fresh lists of all kinds after a start or an outage, and return the changed records.
 
-        A tracked object that is missing from the lists has ended while nobody was watching. Its end time is recorded as
-        `gap`, the start of the gap.
+        `gap` is the time at which the cluster was last observed. A tracked object that is missing from the lists was
+        deleted since then, and `gap` is recorded as its end time.
         """
         self._known, self._moves = Catalogue(self._settings.gangs_from), Moves()
         listed = {each.obj.metadata.uid for each in messages if type(each) is Upsert}
@@ -132,10 +137,8 @@ class Tracker:
         return self.take(messages, now, gap)
 
     def take(self, messages: Sequence[Inbound], now: float, gap: float | None = None) -> Batch:
-        """Take in events, and return the records that they have changed.
-
-        Watches of different kinds are not ordered, so owners are added before their pods and removed after them.
-        """
+        """Process watch events, and return the records that they have changed. For `gap`, see `catch_up`."""
+        # Events of different kinds arrive in any order, so owners are added before their pods and removed after them.
         upserts = [each.obj for each in messages if type(each) is Upsert]
         others = [obj for obj in upserts if type(obj) is not DetailedPod]
         were_down, was_restricted = set(self._known.down_nodes), bool(self._known.restricted_queues)
@@ -160,9 +163,10 @@ class Tracker:
         return batch
 
     def _place(self, pod: DetailedPod, now: float) -> None:
-        """Assign a pod to its job.
+        """Assign a pod to its job, creating the job's record if necessary.
 
-        A waiting pod can move to another job. It does not move merely because its owner was deleted.
+        A pod that is still waiting is reassigned if it now belongs to another job. The exception is a pod whose job's
+        owner was deleted: that pod stays in its job.
         """
         uid = pod.metadata.uid
         old = self._pods.get(uid)

@@ -1,4 +1,4 @@
-"""One round of lists and watches of all kinds that the history reads."""
+"""Lists and watches all kinds of objects that the history reads."""
 
 import asyncio
 import logging
@@ -27,7 +27,10 @@ _PLAIN: tuple[type[objects.Object], ...] = (
 
 
 class _PodReflector(Reflector[DetailedPod]):
-    """The pod watch, which also sets `has_heard` for events that it drops: bookmarks, and other schedulers' pods."""
+    """The pod watch. It sets `has_heard` at every event, as proof that the watch is alive.
+
+    This includes the events that it drops: bookmarks, and events for the pods of other schedulers.
+    """
 
     has_heard = False
 
@@ -38,11 +41,12 @@ class _PodReflector(Reflector[DetailedPod]):
 
 
 class Watches:
-    """One set of lists and watches, covering all kinds. The constructor starts them.
+    """Lists and watches all kinds that the history reads. The constructor starts the watches.
 
-    Owners are watched for their states, even if they form no gangs. `is_broken` says that events may have been missed.
-    The caller then starts a new set for all kinds, because a pod can be interpreted only with an equally fresh list of
-    its owners.
+    `is_broken` becomes true when any watch may have missed events. The caller must then replace the whole instance,
+    because finding a pod's job needs equally fresh lists of pods and of their owners.
+
+    Workloads such as Jobs are watched regardless of `--gangs-from`, since their status gives a job's state.
     """
 
     def __init__(self, client: Client, settings: Settings) -> None:

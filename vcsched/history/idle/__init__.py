@@ -1,1 +1,4 @@
-"""GPUs that are allocated but idle: `dcgm` reads their load, `meter` records it, and `enforcer` warns and ends jobs."""
+"""Finds GPUs that are allocated but idle.
+
+`dcgm` reads the GPUs' load, `meter` records the load, and `enforcer` warns and ends idle jobs.
+"""

@@ -1,6 +1,7 @@
 """Reads the load of each pod's GPUs from a Prometheus that scrapes NVIDIA's DCGM exporter.
 
-The query is constant, and pods are matched here. A value outside the range of its metric counts as missing.
+One query fetches the samples of all GPUs, and this module assigns them to pods. A sample outside the valid range of its
+metric is ignored.
 """
 
 from collections import defaultdict
@@ -54,7 +55,8 @@ class _Labels(msgspec.Struct):
     def user(self) -> tuple[str, str]:
         """The namespace and name of the pod that holds the GPU.
 
-        Prometheus adds the prefix `exported_` to labels that clash with those of the exporter's own pod.
+        The labels `exported_namespace` and `exported_pod` take precedence. Where they exist, Prometheus has renamed the
+        exporter's labels, and `namespace` and `pod` name the exporter's own pod.
         """
         namespace = self.exported_namespace or self.pod_namespace or self.namespace
         return namespace, self.exported_pod or self.pod_name or self.pod
@@ -75,7 +77,10 @@ class _Answer(msgspec.Struct):
 
 
 def read_loads(address: str, since: float, until: float) -> Loads:
-    """Return the loads of a period. Raises `TransportError` or `AnswerError`."""
+    """Query the Prometheus at `address` for each pod's GPU load in a period.
+
+    Raises `TransportError` or `AnswerError`.
+    """
     samples = f'{{__name__=~"{"|".join(_FULL)}"}}[{round((until - since) * 1000)}ms]'
     raw = prometheus.query(PlainClient(_TIMEOUT_S, _MOST_BYTES), address, {"query": samples, "time": f"{until:.3f}"})
     try:
@@ -88,10 +93,10 @@ def read_loads(address: str, since: float, until: float) -> Loads:
 
 
 def _loads(result: list[_Series]) -> Loads:
-    """Compute each pod's load from the DCGM series.
+    """Compute each pod's GPU load from the DCGM time series.
 
-    A shared GPU counts as idle only if all its series show it as idle. The exporter reports 0 for a pod whose processes
-    the exporter cannot see.
+    A GPU that several pods share counts as idle only if it is idle in the series of all those pods. One pod's series is
+    no proof, because the exporter also reports 0 when it cannot see the pod's processes.
     """
     working: set[tuple[str, str]] = set()
     means: dict[tuple[str, str], dict[tuple[str, str, str], float]] = defaultdict(dict)

@@ -1,9 +1,10 @@
 """Warns jobs whose GPUs are idle, and arranges for jobs that stay idle to be ended.
 
-This module only marks the pods. The controller `stop` ends them.
+This module only sets a condition on the pods. The controller `stop` then ends the job.
 
-A warning counts once the API server has accepted the warning's event, and only for the notice period that the event
-announced. If the record of a warning is lost in a crash, the job is warned again, and ends later.
+A job is never ended without notice. The API server must have accepted the warning's Event, and the notice period that
+the Event announced must have passed. If the queue's notice period changes, or a crash loses the record of the warning,
+the job is warned again and the period starts over.
 """
 
 import logging
@@ -35,7 +36,10 @@ from vcsched.model.waiting.words import as_datetime
 log = logging.getLogger(__name__)
 
 MOST_ENDS = 10
-"""The most jobs or tasks that are ended within `ENDS_PERIOD_S`, since a faulty exporter may report 0 for every GPU."""
+"""The most jobs or array tasks that may be ended within `ENDS_PERIOD_S`.
+
+The limit protects the cluster from a faulty exporter that reports every GPU as idle.
+"""
 ENDS_PERIOD_S = 3600.0
 
 
@@ -56,9 +60,10 @@ class Enforcer:
         self._clock = clock
 
     async def act(self, units: list[Unit], is_current: Callable[[], bool]) -> None:
-        """Warn or end the idle jobs and array tasks (`units`) that are due, the longest idle first.
+        """Warn or end those jobs and array tasks in `units` that have been idle long enough, the longest idle first.
 
-        Stop as soon as `is_current` returns False.
+        `is_current` is called before each one. If it returns False, the measurements are out of date, and the remaining
+        jobs are left alone.
         """
         idle = [(unit, readings) for unit in units if (readings := self._meter.idle_readings(unit))]
         for unit, readings in sorted(idle, key=lambda each: _idle_since(each[1])):
@@ -90,9 +95,9 @@ class Enforcer:
         self._tracker.touch(unit.job)
 
     async def _end(self, unit: Unit, readings: list[Reading]) -> None:
-        """Mark the pods of an idle job or array task to be stopped.
+        """Mark the pods of an idle job or array task for the controller `stop`, unless `MOST_ENDS` is reached.
 
-        Finishing an earlier attempt to do so does not count against `MOST_ENDS`.
+        If an earlier call marked only some of the pods, the remaining pods are marked regardless of that limit.
         """
         now, pods = self._clock(), [pod for pod in unit.pods if _is_to_mark(pod)]
         self._ends = [at for at in self._ends if at > now - ENDS_PERIOD_S]
@@ -127,7 +132,7 @@ class Enforcer:
             self._meter.put(replace(reading, **fields))
 
     def _show_warnings(self, idle: Iterable[Unit]) -> None:
-        """Give the record of each job the warning that is in force."""
+        """Store each job's current warning about idle GPUs in its record, and clear warnings that no longer apply."""
         texts: dict[str, list[str]] = defaultdict(list)
         for unit in idle:
             if (warned := _warned(readings := self._meter.idle_readings(unit))) is not None:

@@ -1,8 +1,6 @@
-"""Turns the GPU loads of a period into readings, the stored measurements of each running pod. Also tracks how long each
-pod has been idle. No I/O.
+"""Turns GPU loads into *readings*, the stored measurements of each running pod, and tracks idle times. No I/O.
 
-A pod's readings never overlap: each begins where the last one ends, or later. So a period that is read again after a
-restart does not count twice.
+A pod's readings never overlap in time. So a period that is fetched again after a restart does not count twice.
 """
 
 from collections.abc import Iterable
@@ -16,14 +14,14 @@ from vcsched.history.idle.units import Unit
 from vcsched.history.records import Batch, Reading, RunRecord
 
 START_S = 600.0
-"""The grace period after the containers of a job's last pod have started, during which it never counts as idle."""
+"""The grace period in which a starting job never counts as idle. It begins when the job's last pod starts running."""
 _MIXED_ROW_S, _LONGEST_ROW_S = 3600.0, 86400.0  # a sum over a period takes its share of a row
 
 
 class Meter:
-    """Turns GPU loads into readings for each pod, and tracks how long each pod has been idle.
+    """Turns GPU loads into stored measurements (`Reading`) for each pod, and tracks how long each pod is idle.
 
-    It continues from the `stored` readings, as `store.readings.latest` returns them.
+    `stored` has the readings from before a restart, as `store.readings.latest` returns them.
     """
 
     def __init__(self, stored: Iterable[Reading]) -> None:
@@ -32,9 +30,9 @@ class Meter:
         self.until = max((each.until for each in self._last.values()), default=0.0)
 
     def take(self, units: Iterable[Unit], loads: Loads, since: float, until: float) -> None:
-        """Add the `loads` of the period from `since` to `until` to the units' readings.
+        """Record the GPU `loads` of the period from `since` to `until` for the pods of the given jobs and array tasks.
 
-        `since` must not be before `self.until`.
+        `since` must not be before `self.until`, the end of the last recorded period.
         """
         earlier, self._last, self.until = self._last, {}, until
         for unit in units:
@@ -48,21 +46,20 @@ class Meter:
                 self.put(_continued(earlier.get(run.uid), step))
 
     def idle_readings(self, unit: Unit) -> list[Reading]:
-        """Return the last reading of each GPU pod of a job or array task, if all those pods were idle in the last
-        period.
+        """Return the latest reading of each GPU pod of an idle job or array task.
 
-        Otherwise return an empty list.
+        Return an empty list unless all those pods were idle in the latest period.
         """
         found = [self._last.get(run.uid) for run in unit.gpu_runs]
         idle = [each for each in found if each is not None and each.idle_since is not None]
         return idle if len(idle) == len(found) else []
 
     def measured_pods(self) -> int:
-        """Return how many pods have a reading of the last period."""
+        """Return the number of pods whose GPU load was measured in the latest period."""
         return len(self._last)
 
     def put(self, reading: Reading) -> None:
-        """Make a reading the last one of its pod."""
+        """Store a reading as the latest of its pod, and include it in the next `changes`."""
         self._last[reading.run] = self._batch.readings[reading.run, reading.since] = reading
 
     def changes(self) -> Batch:
@@ -82,8 +79,9 @@ def _load_of(run: RunRecord, loads: Loads, since: float) -> Load | None:
 
 
 def _started(pod: DetailedPod) -> float:
-    """Return the time at which a pod's first container started running, that is after image pulls and init
-    containers.
+    """Return when a pod's first container started running, or infinity if the pod is not running.
+
+    Unlike the pod's `startTime`, this is after image pulls and init containers.
     """
     running = (each.state.running for each in pod.status.container_statuses if each.state.running is not None)
     began = min((seconds(each.started_at, inf) for each in running), default=seconds(pod.status.start_time, inf))
@@ -91,9 +89,10 @@ def _started(pod: DetailedPod) -> float:
 
 
 def _continued(last: Reading | None, step: Reading) -> Reading:
-    """Merge the new reading `step` into the reading `last`, or return `step` as a new row.
+    """Return a pod's reading `last` extended by the new reading `step`, so that both share one database row.
 
-    An idle period continues only if there is no gap between the two readings.
+    Return `step` as a row of its own if there is a gap between the two, or if the row would get too long. After a gap,
+    the pod's idle time also starts again from zero.
     """
     if last is None or last.until != step.since:
         return step

@@ -1,4 +1,4 @@
-"""The loop that reads the load of GPUs minute by minute, and then lets the enforcer act."""
+"""The loop that reads the load of GPUs every minute, and then has idle jobs warned or ended."""
 
 import asyncio
 import logging
@@ -18,7 +18,7 @@ from vcsched.kube.http.plain import AnswerError, TransportError, without_login
 log = logging.getLogger(__name__)
 
 STEP_S = 60.0
-"""The length of one reading's period. A pod gets no reading unless each of its GPUs has a sample in the period."""
+"""The length of one measurement period. A pod is measured only if each of its GPUs has a sample in the period."""
 CATCH_UP_STEPS = 10
 """The most past periods that are read to catch up, so that a restart or a short outage leaves no gap."""
 _LAG_STEPS = 0.25  # a sample has the time at which its scrape began
@@ -96,7 +96,10 @@ class Monitor:
         return self._is_recording() and self._clock() - self._meter.until < _CURRENT_STEPS * STEP_S
 
     def _report(self, cause: str, trouble: str) -> None:
-        """Log when a kind of trouble begins or ends."""
+        """Log a warning when GPU measurements go missing, and a note when they return.
+
+        `trouble` is the kind of problem, or "" for none. `cause` is logged only when `trouble` changes.
+        """
         if trouble != self._trouble:
             source = without_login(self._address)
             if trouble:

@@ -1,4 +1,4 @@
-"""The sentences about an idle job, and the events that carry them."""
+"""The texts of warnings about idle jobs, and the Kubernetes Events that deliver them."""
 
 import time
 from datetime import UTC, datetime
@@ -31,7 +31,10 @@ def ending(unit: Unit, idle_s: float) -> str:
 
 
 async def send_event(client: Client, known: Catalogue, unit: Unit, reason: str, message: str) -> None:
-    """Create a Warning event on a unit's job. Raises `ApiError`, unlike the `Recorder`, which may drop events."""
+    """Create a Warning Event on an idle job. Raises `ApiError` if that fails.
+
+    The caller must know that the Event was stored, so this does not use the `Recorder`, which may drop events.
+    """
     about, now = _reference(known, unit), time.time()
     name = f"{about.name[:200].rstrip('.-')}.{time.time_ns():x}"
     body = event_body(name, about, "Warning", reason, message, "vcsched-history", 1, (now, now))
@@ -39,7 +42,7 @@ async def send_event(client: Client, known: Catalogue, unit: Unit, reason: str, 
 
 
 def _reference(known: Catalogue, unit: Unit) -> Reference:
-    """Return a reference to the object that a job is named after, or else to one of the job's pods."""
+    """Return the object to attach an idle job's Event to: its workload or PodGroup, or else one of its pods."""
     pod, uid = unit.pods[0].metadata, unit.job.progress.key
     obj = known.by_uid.get(uid)
     if isinstance(obj, Workload):

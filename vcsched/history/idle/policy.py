@@ -1,6 +1,4 @@
-"""The queues' settings for idle jobs: the idle times, which kinds of work are exempt, and whether evictions are
-paused.
-"""
+"""Reads the queues' settings for idle jobs: when to warn, when to end, and whether evictions are paused."""
 
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.idle.units import Unit
@@ -13,7 +11,10 @@ from vcsched.model.work_kinds import BATCH, INTERACTIVE, work_kind_of
 
 
 def times_of(unit: Unit, known: Catalogue) -> QueueTimes:
-    """Return the queue's idle-time settings for a unit. Services, and workloads that may be services, are exempt."""
+    """Return after how much idle time a job or array task is warned and ended, as its queue specifies.
+
+    Only batch and interactive work has such limits. For a service, or a workload that may be one, no time is set.
+    """
     if any(work_kind_of(pod.metadata, known.controllers(pod)) not in (BATCH, INTERACTIVE) for pod in unit.pods):
         return QueueTimes()
     name, lineage = unit.job.queue, dict[str, dict[str, str]]()

@@ -26,7 +26,7 @@ class Unit(NamedTuple):
 
 
 def units_with_gpus(tracker: Tracker) -> Iterator[Unit]:
-    """Yield the units that hold GPUs now."""
+    """Yield a `Unit` for each job that holds GPUs now, or for each such task of an array that is not a gang."""
     for job, members in tracker.jobs_and_pods():
         by_task: dict[int | None, list[tuple[DetailedPod, RunRecord]]] = defaultdict(list)
         for pod in members:

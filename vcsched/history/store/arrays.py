@@ -1,6 +1,6 @@
 """Finds the failed tasks of arrays.
 
-They are derived from the records of the pods, since a job's own record has only the latest failures.
+The tasks are looked up in the records of the pods, because a job's own record keeps only its latest failures.
 """
 
 from typing import Any
@@ -23,9 +23,10 @@ def failed_tasks(query: Query, job: JobRecord) -> list[int]:
 
 
 def blame_lowest_tasks(query: Query, records: list[JobRecord]) -> list[JobRecord]:
-    """Return `records`, with a changed cause for each failed array.
+    """Return `records`, with each failed array reporting the failure of its lowest-numbered failed task.
 
-    The cause becomes the last failure of the array's lowest-numbered failed task. `vcsched logs` names the same task.
+    That task's last failure replaces the job's reason, exit code and message. The history thus names the same task as
+    `vcsched logs` does.
     """
     if not (uids := [job.uid for job in records if _blames_task(job)]):
         return records

@@ -84,7 +84,10 @@ def used_part_of_volume(engine: Engine) -> float:
 
 
 def _url_of(text: str) -> URL:
-    """Parse a URL. SQLAlchemy takes libpq's `HOST:PORT,HOST:PORT` only as parameters."""
+    """Parse a database URL, including libpq's form for several servers, `HOST:PORT,HOST:PORT`.
+
+    SQLAlchemy cannot parse that form, so the hosts and ports are moved into query parameters.
+    """
     if (found := _SEVERAL_HOSTS.fullmatch(text)) is None:
         return make_url(text)
     url, servers = make_url(found[1] + found[3]), [make_url(f"postgresql://{each}") for each in found[2].split(",")]
@@ -99,11 +102,11 @@ def _set_up_sqlite(connection: sqlite3.Connection, _: object) -> None:
 
 
 def migrate(engine: Engine, *, has_readings: bool = False) -> None:
-    """Create or upgrade the schema in one transaction. Raises `UnusableDatabaseError` if the database has a newer
-    schema.
+    """Create or upgrade the schema in one transaction. Raises `UnusableDatabaseError` if the schema is too new.
 
-    Without `has_readings`, no GPU measurements are stored, and the database is marked as format 1. An older release can
-    then still use the database after a rollback. Releases that know only format 1 ignore the table of measurements.
+    `has_readings` says whether GPU measurements will be stored. Their table is all that format 2 adds. If they will not
+    be stored, the database is marked as format 1, so that an older release can still use it after a rollback. That
+    release ignores the extra table.
     """
     with engine.begin() as connection:
         context = MigrationContext.configure(connection)

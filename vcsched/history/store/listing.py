@@ -1,4 +1,7 @@
-"""Pages of jobs, to list and to export. A page needs only one index range scan, however many jobs are stored."""
+"""Returns stored jobs page by page, for `/history/jobs` and `/history/export`.
+
+A page needs only one index range scan, however many jobs are stored.
+"""
 
 from collections.abc import Sequence
 from typing import Any
@@ -41,7 +44,7 @@ def _run_s(job: JobRecord, now: float) -> float | None:
 
 
 def with_sums(query: Query, records: Sequence[JobRecord]) -> list[Job]:
-    """Convert job records to answers, with the GPU-hours, CPU-hours, evictions and GPU load of their runs."""
+    """Convert job records to `Job` answers, adding each job's GPU-hours, CPU-hours, evictions and GPU load."""
     hours = (case((runs.c.ended == OPEN, query.now), else_=runs.c.ended) - runs.c.started) / 3600
     sums = func.sum(runs.c.gpus * hours), func.sum(runs.c.cpus * hours), func.count(runs.c.evicted.distinct())
     statement = select(runs.c.job, *sums).where(runs.c.job.in_([job.uid for job in records])).group_by(runs.c.job)

@@ -9,7 +9,11 @@ PEERS_AFTER_S = 1800.0  # or as late as PyTorch's default timeout
 
 
 def explains(entry: Entry, run: Run) -> bool:
-    """Return whether an entry of a gang's timeline is a disruption that accounts for the error of one of its pods."""
+    """Return whether the pod of `run` probably failed because its gang lost another pod.
+
+    That is assumed if the timeline `entry` is an eviction or a hardware outage, and the pod exited with an error at
+    about that time.
+    """
     is_outage = entry.reason in (*HARDWARE, REASON_NODE_NOT_READY)
     if run.reason != "Error" or run.ended is None or not (is_outage or entry.what == "evicted"):
         return False

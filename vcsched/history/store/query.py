@@ -1,4 +1,4 @@
-"""One question to the store: its parameters as SQL conditions, and what its caller may see."""
+"""Turns the parameters of a request to the history, and its caller's permissions, into SQL conditions."""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -58,7 +58,7 @@ class Query:
             raise QueryError("the period ends before it begins; since must not be after until")
 
     def text(self, name: str) -> str:
-        """Return a parameter, escaped as the stored texts are."""
+        """Return a request parameter, or "". It is escaped like the stored texts, so that it can match them."""
         return printable(self._given.get(name, ""))
 
     def number(self, name: str, default: float, least: float = -OPEN, most: float = OPEN) -> float:
@@ -71,7 +71,10 @@ class Query:
         raise QueryError(f"{name} is {text[:40]!r}; it must be a number from {least:g} to {most:g}")
 
     def filters(self, table: Table = jobs) -> Iterator[ColumnElement[bool]]:
-        """Yield the conditions on jobs, apart from the period. Namespaces are looked up in the index of `table`."""
+        """Yield the SQL conditions for the request's filters and for the namespaces that the caller may see.
+
+        The period is not included. The namespace conditions are put on `table`, so that its index can be used.
+        """
         if self._visible is not None:
             yield table.c.namespace.in_(self._visible)
         for column in (table.c.namespace, jobs.c.queue, jobs.c.user):
@@ -93,7 +96,7 @@ class Query:
         return (jobs.c.ended >= self.since) & (jobs.c.submitted < self.until)
 
     def coverage(self, since: float, until: float) -> dict[str, Any]:
-        """Return the fields that every `Answer` has."""
+        """Return the fields of `Answer`, which say how completely the period from `since` to `until` was recorded."""
         overlaps = func.coalesce(gaps.c.until, OPEN) >= since, gaps.c.since <= until
         found = [Gap(**row._asdict()) for row in self.db.execute(select(gaps).where(*overlaps).order_by(gaps.c.since))]
         began, seen = self.db.execute(select(coverage.c.since, coverage.c.seen)).one()

@@ -1,5 +1,6 @@
-"""Queries on the stored GPU measurements (readings): sums for answers, and the state that the monitor needs after a
-restart.
+"""Queries on the table `readings`, which has the measured GPU load of pods.
+
+They sum the load for answers, and restore the state of the idle-GPU monitor after a restart.
 """
 
 from typing import Any
@@ -39,12 +40,12 @@ def load_sums(gpus: ColumnElement[float], since: float = 0.0, until: float = OPE
 
 
 def load_fields(measured: float, busy: float, idle: float) -> dict[str, Any]:
-    """Return `load_sums` as the fields of `Measured`."""
+    """Convert the three sums of `load_sums`, in GPU-hours, to the fields of `Measured`."""
     return {"measured_gpu_hours": measured, "gpu_utilization": 100 * busy / measured, "idle_gpu_hours": idle}
 
 
 def of_jobs(query: Query, uids: list[str]) -> dict[str, dict[str, Any]]:
-    """Return the `load_fields` of those jobs that have readings."""
+    """Return the measured GPU load of the given jobs by uid, as fields of `Measured`. Unmeasured jobs are omitted."""
     statement = select(runs.c.job, *load_sums(runs.c.gpus)).join_from(runs, readings, readings.c.run == runs.c.uid)
     found = query.db.execute(statement.where(runs.c.job.in_(uids)).group_by(runs.c.job))
     return {uid: load_fields(*hours) for uid, *hours in found}

@@ -17,8 +17,9 @@ from vcsched.kube.workloads.failures import Exit, failures_text
 
 
 def outcome(query: Query, job: JobRecord) -> Job | None:
-    """Return `Timeline.outcome`: the overall result of the workflow that `job` is a step of, or None if it is
-    no step.
+    """Return the overall result of the workflow that `job` is a step of, or None if `job` is not a step.
+
+    `Timeline` describes the result under `outcome`.
     """
     if not job.progress.steps_of:
         return None

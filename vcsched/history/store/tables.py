@@ -1,7 +1,8 @@
-"""The present schema; `records` explains the columns.
+"""The current database schema. The module `records` explains the columns.
 
-A column that earlier releases can ignore and leave NULL is listed in `OPTIONAL`, so that a rollback keeps the history.
-Any other change needs a new format, and a file in `migrations/versions`.
+A new column that earlier releases can ignore and leave NULL only has to be listed in `OPTIONAL`. The format version
+then stays the same, so the database remains usable after a rollback. Any other change needs a new format version, and a
+file in `migrations/versions`.
 """
 
 from sqlalchemy import JSON, BigInteger, Boolean, Column, Double, Index, MetaData, Table, Text
@@ -54,6 +55,6 @@ gaps = Table(
 objects = Table("objects", SCHEMA, Column("key", Text, primary_key=True), Column("body", JSON))
 namespaces = Table("namespaces", SCHEMA, Column("name", Text, primary_key=True))
 coverage = Table("coverage", SCHEMA, Column("since", Double), Column("seen", Double))
-"""One row: the period that was recorded and is retained."""
+"""A table of one row, with the start (`since`) and the end (`seen`) of the period that the records cover."""
 
 OPTIONAL = (runs.c.gpu_type, runs.c.task)

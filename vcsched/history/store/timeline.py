@@ -1,4 +1,4 @@
-"""The timeline of one job. Its starts, failures and evictions follow from its runs."""
+"""Builds the timeline of one job. Starts, failures and evictions are derived from the records of its pods."""
 
 from collections.abc import Iterator
 
@@ -67,7 +67,11 @@ def timeline(query: Query) -> Timeline:
 
 
 def _end(query: Query, job: JobRecord, counts: str, cause: str) -> Entry:
-    """Return the last entry of an ended job. Clients expect the cause at the end of its message."""
+    """Return the last timeline entry of an ended job.
+
+    `counts` has an array's task counts, and `cause` says why the job ended. Clients expect `cause` to come last in the
+    entry's message.
+    """
     tasks = "" if job.state == COMPLETED else failed_tasks_text(failed_tasks(query, job))
     message = ": ".join(filter(None, (job.state, ending_text(counts, tasks, cause))))
     entry = Entry(at=job.ended, what="ended", reason=job.reason, message=message)
@@ -103,10 +107,11 @@ def _find(query: Query) -> JobRecord:
 
 
 def _attempts(by_start: list[Run], job: JobRecord, events: list[Entry]) -> Iterator[Entry]:
-    """Yield a timeline entry for each set of pods that started together, and another entry for the first failure in
-    that set.
+    """Yield a job's timeline entries for starts and failures, from its pods' runs in the order of their start.
 
-    The final failure of a failed job is left out, because the job's last entry reports it.
+    Pods that started together get one entry for their start, and one for the first failure among them. `events` has the
+    job's evictions and node outages, which may explain such a failure. The final failure of a failed job is left out,
+    because the job's last entry reports it.
     """
     for group in _started_together(by_start):
         nodes = sorted({run.node for run in group})

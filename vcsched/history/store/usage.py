@@ -1,6 +1,6 @@
-"""Computes usage over a period.
+"""Computes the usage of GPUs and CPUs over a period, for `/history/usage`.
 
-The sums are computed from the records of pods for each question, so nothing can be counted twice.
+No running totals are stored. Each request sums the records of the pods, so a repeated write cannot count twice.
 """
 
 from collections.abc import Sequence
@@ -31,7 +31,7 @@ _IS_NODE = objects.c.key.startswith("Node/")  # a Queue may have text that only 
 # Grouped, so that the JSON is parsed once for each node and not for each run.
 _NODES = select(objects.c.key, func.max(_PRODUCT).label("gpu_type")).where(_IS_NODE).group_by(objects.c.key).subquery()
 _GPU_TYPE = case((runs.c.gpus > 0, func.coalesce(runs.c.gpu_type, _NODES.c.gpu_type, UNKNOWN)), else_="")
-"""The GPU type of a run. A run that was recorded without a type gets the current label of its node."""
+"""An SQL expression for a pod's GPU type. If none was recorded, the current label of the pod's node is used."""
 
 
 class _Rows(dict[str, UsageRow]):
@@ -125,7 +125,11 @@ def _key(by: str) -> ColumnElement[str]:
 
 
 def _waits(query: Query, key: ColumnElement[str], spans: Subquery | None) -> Executable:
-    """Select the numbers of jobs and their waits. With `spans`, a job counts once in each group that it ran in."""
+    """Select for each usage row the number of jobs, how many of them started, and their mean and longest wait.
+
+    `spans` is given if the request groups or filters by GPU type. A job then counts in the row of each type on which it
+    ran.
+    """
     has_started = (jobs.c.started >= query.since) & (jobs.c.started < query.until)
     wait = case((has_started, jobs.c.started - jobs.c.submitted)).label("wait")
     if spans is None:
@@ -174,13 +178,14 @@ def _hours(spans: Subquery) -> Executable:
 
 
 def _hardware(spans: Subquery, since: float) -> Executable:
-    """Select the GPU-hours and CPU-hours that were lost to hardware failures.
+    """Select for each usage row the GPU-hours and CPU-hours that were lost to failed nodes and devices.
 
-    Also select how many of those hours are not already counted as lost to evictions. The other pods of an affected gang
-    lose their work too. Those pods are identified here rather than when they end, because they can be gone before the
-    node is known to be dead.
+    When one pod of a gang is hit, the gang's other pods lose their work too, even if they are not evicted. The last two
+    columns have the hours of those pods alone, which the caller must add to the hours lost to evictions.
     """
     lost, peer, job = runs.alias("lost"), runs.alias("peer"), jobs.alias("gang")
+    # The gang's other pods are identified here, not when they end: they can be gone before the node is known to be
+    # dead.
     ended_with_it = peer.c.ended.between(lost.c.evicted - PEERS_BEFORE_S, lost.c.ended + PEERS_AFTER_S)
     ran_with_it = (peer.c.started <= lost.c.evicted) & (peer.c.ended > lost.c.started)
     has_no_other_cause = (peer.c.reason != COMPLETED) & peer.c.cause.in_(("", "gang"))

@@ -1,4 +1,4 @@
-"""The collector's side of the store: writes batches, loads what was tracked, and deletes what has expired."""
+"""The database operations of the recording: writing batches, loading tracked jobs, and deleting expired ones."""
 
 from collections.abc import Mapping, Sequence
 from functools import cache
@@ -47,8 +47,9 @@ def _upsert(dialect: str, table: Table) -> Insert:
 
 
 def tracked(engine: Engine) -> Batch:
-    """Return the records of the jobs and pods that were still tracked at the last write, and the stored Nodes and
-    Queues.
+    """Load the state from which the tracker continues after a restart.
+
+    This is the jobs and pods that were still tracked at the last write, and the stored Nodes and Queues.
     """
     with engine.connect() as db:
 
@@ -65,10 +66,10 @@ def tracked(engine: Engine) -> Batch:
 
 
 def of_objects(engine: Engine, uids: Sequence[str]) -> Batch:
-    """Return the stored records for some uids.
+    """Load the stored records that belong to the Kubernetes objects with these uids.
 
-    For a pod's uid, these are the records of the pod's run and of the pod's job. For any other uid, it is the record of
-    the job that is named after that object.
+    For a pod, these are the records of the pod and of its job. For a workload or PodGroup, it is the record of the job
+    that has the same uid.
     """
     with engine.connect() as db:
         found = _by_uid(db, runs, RunRecord, uids)
@@ -84,16 +85,19 @@ def _by_uid(db: Connection, table: Table, kind: type, uids: Sequence[str]) -> di
 
 
 def ends(engine: Engine, uids: Sequence[str]) -> dict[str, float]:
-    """Return the end time of each job in `uids` that has a record, or `OPEN` if it has not ended.
+    """Return the recorded end time of each job in `uids`, by uid. Pass at most a few hundred uids.
 
-    Pass at most some hundred uids.
+    The time is `OPEN` for a job that has not ended. A job without a record is left out.
     """
     with engine.connect() as db:
         return {row.uid: row.ended for row in db.execute(select(jobs.c.uid, jobs.c.ended).where(jobs.c.uid.in_(uids)))}
 
 
 def expire(engine: Engine, before: float) -> bool:
-    """Delete some of the jobs that ended before a time and have no running pod. Return whether more may be left."""
+    """Delete the records of up to `EXPIRED_AT_ONCE` jobs that ended before `before` and have no running pod.
+
+    Return whether more such jobs may be left.
+    """
     with engine.begin() as db:
         db.execute(coverage.update().where(coverage.c.since < before).values(since=before))
         db.execute(gaps.delete().where(gaps.c.until < before))

@@ -1,4 +1,4 @@
-"""The controllers beside the scheduler: queues, PodGroups, HyperNodes, vcjobs and what creates and deletes vcjobs.
+"""The Kubernetes controllers for queues, PodGroups, HyperNodes, vcjobs, CronJobs and JobFlows, among others.
 
-They run as one process, `vcsched controllers`. Spec 08 §1 to §4 and spec 09.
+They run in one process, `vcsched controllers`, apart from the scheduler. See spec 08 §1 to §4, and spec 09.
 """

@@ -50,7 +50,7 @@ _MISSING = (
 
 
 class Controller(Protocol):
-    """A controller subscribes to the stores when it is built, and starts to write in `run`."""
+    """The interface of a controller. Its constructor subscribes to the object caches, and `run` starts writing."""
 
     async def run(self) -> None: ...
 
@@ -128,7 +128,7 @@ class App:
         if settings.controllers:
             await self._refuse_volcano()
         for resource in self._cluster.stores:
-            await self._patiently(resource, self._watch_if_served, resource)
+            await self._with_retries(resource, self._watch_if_served, resource)
         if settings.webhook is not None:
             await self._start_webhook(settings.webhook)
         self._ready = True
@@ -140,7 +140,7 @@ class App:
         from vcsched.controllers.admission.server import Server  # these two load kopf, which takes 20 MB
         from vcsched.controllers.admission.webhook import Webhook, register_pod_rules
 
-        while files.has_checks and not await self._patiently(kinds.QUEUE, self._fill, kinds.QUEUE):
+        while files.has_checks and not await self._with_retries(kinds.QUEUE, self._fill, kinds.QUEUE):
             await asyncio.sleep(_RETRY_S)
         server = Server(self._client.login)
         try:
@@ -168,10 +168,13 @@ class App:
             await asyncio.sleep(_RETRY_S)
 
     async def _start_all(self, suspected: asyncio.Event) -> None:
-        """Start each controller as soon as the kinds that it reads are served."""
+        """Start each controller as soon as the CRDs that it needs are installed.
+
+        `suspected` is set whenever the pod watch sees a pod that may run Volcano's controllers.
+        """
         waiting, unfilled = sorted(self._settings.controllers), list(self._cluster.stores)
         while True:
-            unfilled = [each for each in unfilled if not await self._patiently(each, self._fill, each)]
+            unfilled = [each for each in unfilled if not await self._with_retries(each, self._fill, each)]
             if names := [name for name in waiting if not set(unfilled).intersection(_CONTROLLERS[name][1])]:
                 await self._start_together(names, suspected)
                 waiting = [name for name in waiting if name not in names]
@@ -180,9 +183,9 @@ class App:
             await (asyncio.sleep(_RETRY_S) if waiting else self._ended.wait())
 
     async def _start_together(self, names: list[str], suspected: asyncio.Event) -> None:
-        """Start some controllers, and a new pod watch that they share.
+        """Start the named controllers, with a new pod watch that they share.
 
-        The watch must be new because each controller must see the first list of pods.
+        They cannot join a running watch, because each controller must see the initial list of pods.
         """
         pods = Pods(self._settings.scheduler_names)
         controllers = [_CONTROLLERS[name][0](self._cluster, pods, self._settings) for name in names]
@@ -227,17 +230,17 @@ class App:
         raise Fatal("the lease is lost; stopping, so that another replica can take over")
 
     async def _refuse_volcano(self) -> None:
-        pod = await self._patiently(kinds.POD, volcano.find_controller, self._cluster, self._settings.namespace)
+        pod = await self._with_retries(kinds.POD, volcano.find_controller, self._cluster, self._settings.namespace)
         if pod:
             raise Fatal(
                 f"Volcano's controllers run in pod {pod}, and two controllers would fight over each job; stop them "
                 f"first: kubectl -n {pod.partition('/')[0]} scale deployment -l app=volcano-controller --replicas=0"
             )
 
-    async def _patiently(self, resource: Resource, call: Callable[..., Awaitable[Any]], *arguments: Any) -> Any:
-        """Repeat a request until it succeeds, and return its result.
+    async def _with_retries(self, resource: Resource, call: Callable[..., Awaitable[Any]], *arguments: Any) -> Any:
+        """Call `call(*arguments)` until it raises no `ApiError`, and return its result. `resource` is for the log.
 
-        This helps if the RBAC role is applied only after the controllers' pod has started.
+        The process thus survives if its RBAC role is applied only after its pod has started.
         """
         logged = ""
         while True:

@@ -1,4 +1,4 @@
-"""The controllers' access to the API server: requests whose replies update the stores, and events."""
+"""The controllers' access to the API server: reading and writing objects, and recording events."""
 
 import asyncio
 import logging
@@ -119,7 +119,7 @@ class Cluster:
         return await self._write("PUT", resource, obj, "status", typed(resource, {"metadata": meta, "status": status}))
 
     async def patch(self, resource: Resource, obj: Obj, patch: Obj, subresource: str = "", **params: str) -> Obj:
-        """Apply a merge patch to an object. A uid precondition protects a later object of the same name."""
+        """Apply a merge patch to an object. The patch fails if the object was replaced by another of the same name."""
         guarded = patch | {"metadata": patch.get("metadata", {}) | {"uid": uid_of(obj)}}
         return await self._write("PATCH", resource, obj, subresource, encode(guarded), **params)
 
@@ -139,8 +139,7 @@ class Cluster:
             store.remove(obj)
 
     async def evict(self, pods: Iterable[Obj]) -> bool:
-        """Delete running pods, unless evictions are paused. While evictions are paused, delete nothing and return
-        False.
+        """Delete running pods and return True. If an administrator has paused evictions, do nothing and return False.
 
         Use this for the controllers' own decisions, not for deletions that a job's policy or a user asks for.
         """

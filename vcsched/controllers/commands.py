@@ -1,6 +1,6 @@
-"""Commands, by which vcctl asks for an action on a vcjob or a Queue (spec 08 §2.5, 09 §4).
+"""Volcano's Command objects, by which `vcctl` asks for an action on a vcjob or a Queue (spec 08 §2.5, 09 §4).
 
-A Command is deleted after its action has been written, so none is lost when the process dies in between.
+A Command is deleted only after its action has been written, so a crash cannot lose the action.
 """
 
 from collections.abc import Callable
@@ -13,7 +13,7 @@ from vcsched.kube.objects.kinds import Resource
 
 
 class Commands:
-    """The pending Commands for the objects of one resource.
+    """The pending Command objects whose targets are of one kind, `resource`: vcjobs or Queues.
 
     When a Command changes, `changed` is called with the key of the Command's target.
     """

@@ -41,8 +41,9 @@ _LONGEST_NAME = 52  # leaves 11 characters for the minute
 
 @dataclass(slots=True)
 class Plan:
-    """The next actions for a CronJob: the jobs to delete, the job to create, the new status, and when to reconcile
-    again (`wake_s`).
+    """The next actions for a CronJob: its new status, the vcjobs to delete and to create, and the events to record.
+
+    `wake_s` is the unix time at which to reconcile the CronJob again.
     """
 
     status: Obj
@@ -96,7 +97,7 @@ def plan(cron: Obj, jobs: list[Obj], now: float) -> Plan:
 
 
 def reference(job: Obj) -> Obj:
-    """Return the entry of a job in `status.active`."""
+    """Return the object reference that stands for a vcjob in its CronJob's `status.active`."""
     place = {"namespace": namespace_of(job), "name": name_of(job), "uid": uid_of(job)}
     return {"apiVersion": kinds.JOB.api_version, "kind": kinds.JOB.kind, **place}
 
@@ -131,7 +132,10 @@ def _job(cron: Obj, due: datetime) -> Obj:
 
 
 class CronJobController:
-    """Runs CronJobs. A job is named after its due time, so that a repeated attempt creates nothing twice."""
+    """Creates the vcjobs of Volcano's CronJobs.
+
+    A vcjob's name contains its scheduled time, so a repeated reconciliation cannot create the same vcjob twice.
+    """
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
         self._cluster = cluster

@@ -61,9 +61,9 @@ class Crontab:
                     yield day
 
     def _points(self, day: date) -> list[int]:
-        """Return the matching unix times of one day.
+        """Return the unix times on one day that match the expression's hours and minutes.
 
-        A time that daylight saving skips is left out; a repeated one occurs twice.
+        A time that daylight saving skips is left out. A time that daylight saving repeats is returned twice.
         """
         midnight = int(datetime.combine(day, time(), UTC).timestamp())
         readings = [midnight + 3600 * hour + 60 * minute for hour in self._hours for minute in self._minutes]
@@ -107,8 +107,9 @@ def _position(field: _Field, word: str) -> int:
 
 
 def _has_wildcard(text: str) -> bool:
-    """Return whether a day field counts as a wildcard, so that the other day field decides.
+    """Return whether a cron field for the day of the month or of the week counts as a wildcard.
 
-    `*/1` is a wildcard, but `*/2` and `1-31` are not.
+    `*` and `*/1` count, but `*/2` and `1-31` do not. If neither day field is a wildcard, cron runs on the days that
+    match either field. Otherwise a day must match both.
     """
     return any(re.fullmatch(r"[*?](/0*1)?", term) for term in text.split(","))

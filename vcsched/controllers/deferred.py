@@ -1,8 +1,10 @@
-"""The part of the PodGroup controller that resumes deferred Jobs (`kube.workloads.deferred`).
+"""Resumes *deferred* Jobs, which stay suspended until their dependencies are met and they fit their ResourceQuotas.
 
-It watches only the Jobs that have the label `keys.AUTO_RESUME`, and keeps no state of its own. The API server charges a
-ResourceQuota pod by pod, so gangs that are resumed together could deadlock, each holding some of the quota. Under a
-quota, one worker therefore decides for the whole namespace, from live objects.
+This is a part of the PodGroup controller; see also `kube.workloads.deferred`. It watches only the Jobs that have the
+label `keys.AUTO_RESUME`, and keeps no state of its own.
+
+The API server charges a ResourceQuota pod by pod. Two gangs that are resumed together could each get half of the quota
+and deadlock. In a namespace with a quota, a single worker therefore decides about all Jobs, from freshly read objects.
 """
 
 import asyncio
@@ -39,7 +41,10 @@ from vcsched.model.rules.quota import KEEPS_PLACE_S
 from vcsched.model.rules.quota_room import QuotaRoom, missing_pods
 
 FIRST_POD_S = 60.0
-"""How long quota is kept for a resumed Job without any pod. A webhook may refuse its pods for ever."""
+"""How long ResourceQuota stays reserved for a resumed Job that has no pod yet.
+
+The time is limited because a webhook may refuse the Job's pods for ever.
+"""
 _GATHER_S = 0.5  # Jobs that are released within this time are resumed in order of their age
 
 GroupFor = Callable[[Obj, Obj], Awaitable[Obj | None]]
@@ -47,8 +52,9 @@ GroupFor = Callable[[Obj, Obj], Awaitable[Obj | None]]
 
 
 class DeferredJobs:
-    """Creates the PodGroup of each deferred Job, and resumes the Job once the scheduler has released the PodGroup and
-    the ResourceQuotas allow its pods.
+    """Resumes Jobs that were created suspended, once their dependencies are met and they fit the ResourceQuotas.
+
+    It first creates each Job's PodGroup, on which the scheduler records when the dependencies are met.
     """
 
     def __init__(self, cluster: Cluster, settings: Settings, group_for: GroupFor) -> None:
@@ -105,10 +111,9 @@ class DeferredJobs:
                 await self._patch(job, deferred.RESUME)
 
     async def _resume_in_turn(self, namespace: str) -> None:
-        """Resume the deferred Jobs of a namespace that are ready and fit the ResourceQuotas, oldest first.
-
-        The Jobs are fetched before the quotas. So a pod that is created in between is counted twice rather than missed.
-        """
+        """Resume a namespace's suspended Jobs that fit its quotas and wait for nothing else, oldest first."""
+        # The Jobs are read before the quotas. A pod that is created in between then counts both as still missing from
+        # its Job and as used quota. In the other order it would count as neither.
         listed = self._cluster.items(kinds.BATCH_JOB, namespace, labelSelector=keys.AUTO_RESUME)
         jobs = [job async for job in listed if self._is_served(job)]
         quotas = await self._rules(kinds.RESOURCE_QUOTA, namespace)
@@ -129,12 +134,12 @@ class DeferredJobs:
             raise failure
 
     async def _take_turn(self, job: Obj, room: QuotaRoom, oldest: float) -> None:
-        """Resume a Job if only quota was holding it back and it now fits. Deduct the Job's pods from `room`, the
-        remaining quota.
+        """Resume a Job if it waits only for ResourceQuota, and fits into `room`, the quota that is left.
 
-        `oldest` is the creation time of the oldest PodGroup in the namespace that is not admitted. Once that PodGroup
-        has waited `KEEPS_PLACE_S`, the scheduler decides which jobs may overtake it. A younger Job is then resumed only
-        if the scheduler has admitted the Job.
+        If the Job is resumed, now or earlier, the pods that it has yet to create are deducted from `room`.
+
+        `oldest` is the creation time of the namespace's oldest PodGroup that is not admitted. Once that PodGroup has
+        waited `KEEPS_PLACE_S`, a younger Job is resumed only if the scheduler has admitted the Job.
         """
         if _promised_for_s(job) > 0:
             room.promise(job)
@@ -158,10 +163,7 @@ class DeferredJobs:
         return is_ours and keys.AUTO_RESUME in labels_of(job) and not at(job, "metadata", "deletionTimestamp")
 
     async def _is_due(self, job: Obj) -> bool:
-        """Create or update the PodGroup of a deferred Job.
-
-        Return whether the Job is ready to be resumed, apart from quotas.
-        """
+        """Return whether a suspended Job can be resumed, ResourceQuotas aside. Also create or update its PodGroup."""
         group = await self._ensure_group(job)
         is_free = group is None or not deferred.after_of(job) or deferred.is_released(job, group)
         return is_free and deferred.resumes_itself(job)
@@ -205,9 +207,9 @@ class DeferredJobs:
         return group
 
     async def _patch(self, job: Obj, patch: Obj) -> None:
-        """Patch a Job, but only if the Job has not changed since it was fetched.
+        """Patch a Job, failing with a conflict if the Job has changed since it was fetched.
 
-        The user may be suspending the Job at this very moment.
+        Otherwise the patch could resume a Job that its user has just suspended.
         """
         meta = patch["metadata"] | {"resourceVersion": job["metadata"]["resourceVersion"]}
         await self._cluster.patch(kinds.BATCH_JOB, job, patch | {"metadata": meta})
@@ -218,7 +220,7 @@ def _is_pending(group: Obj | None) -> bool:
 
 
 def _turn(job: Obj) -> tuple[bool, str, str]:
-    """Return a sort key that puts resumed Jobs first, and then orders by age."""
+    """Return the sort key for handing out ResourceQuota: Jobs that are already resumed first, then the oldest first."""
     return deferred.is_deferred(job), job["metadata"]["creationTimestamp"], name_of(job)
 
 

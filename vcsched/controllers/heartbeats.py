@@ -1,7 +1,8 @@
-"""Tells whether the other nodes of a gang were alive when one of its pods failed.
+"""Checks whether the other nodes of a gang were alive when one of its pods failed.
 
-A rank can notice a dead peer at once, but Kubernetes marks the node NotReady only after about 50 seconds. A kubelet
-renews its Lease every ten seconds, so a renewal after the failure answers the question much sooner.
+If a node dies, the gang's other pods may fail at once, and such failures should not use up a retry. Kubernetes marks
+the node NotReady only after about 50 seconds. But a kubelet renews its Lease every ten seconds, so a renewal after the
+failure proves much sooner that its node was alive.
 """
 
 import asyncio

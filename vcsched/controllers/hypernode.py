@@ -160,7 +160,7 @@ def _matches_nodes(hypernode: Obj) -> bool:
 class HyperNodeController:
     """Creates HyperNodes from node labels, and writes the node count of every HyperNode.
 
-    Nodes are watched only on demand.
+    The watch of nodes starts only when discovery is configured, or a HyperNode selects nodes by pattern or label.
     """
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:

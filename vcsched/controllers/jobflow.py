@@ -208,7 +208,7 @@ class JobFlowController:
                     await self._cluster.delete(kinds.JOB, job)
 
     async def _start(self, flow: Obj, step: Obj) -> ApiError | None:
-        """Create the job of a step; returns the error if that is to be retried."""
+        """Create the vcjob of a JobFlow's step. Return the API error if that fails, so that the caller can retry."""
         template = self._templates.get(f"{namespace_of(flow)}/{step['name']}")
         if template is None:
             text = f"JobTemplate {step['name']} does not exist; the step waits for it"

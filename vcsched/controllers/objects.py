@@ -35,7 +35,7 @@ def at(obj: Obj | None, *path: str) -> Any:
 
 
 def is_name(text: str) -> bool:
-    """Whether a text can be the name of an object. A name that a user wrote is checked before it becomes a URL."""
+    """Return whether a text is a valid Kubernetes object name. Check a user's text before putting it into a URL."""
     return len(text) <= 253 and _NAME.fullmatch(text) is not None
 
 
@@ -66,9 +66,9 @@ def labels_of(obj: Obj | None) -> dict[str, str]:
 
 
 def is_applied(obj: Obj) -> bool:
-    """Whether an object was written by server-side apply, according to its `managedFields`.
+    """Return whether an object was written by server-side apply, according to its `managedFields`.
 
-    A `Store` keeps that information only until the object has a status.
+    A `Store` drops `managedFields` once an object has a status, so the result is always False for such a cached object.
     """
     return any(each.get("operation") == "Apply" for each in obj["metadata"].get("managedFields") or ())
 

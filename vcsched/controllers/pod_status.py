@@ -1,4 +1,4 @@
-"""The fields that the controllers read of every pod, and what they say about why a pod ends."""
+"""The pod fields that the controllers decode, and functions that tell from those fields why a pod has ended."""
 
 from typing import NamedTuple
 
@@ -113,9 +113,9 @@ class WatchedPod(Wire, frozen=True, kw_only=True):
 
 
 class Crash(NamedTuple):
-    """A container that has stopped with an error.
+    """A container that has exited with an error.
 
-    `is_fatal` is true if the container is the first in the pod's spec and will not be restarted.
+    `is_fatal` is true if it is the pod's main container, the first in the spec, and will not be restarted.
     """
 
     exit_code: int

@@ -1,10 +1,11 @@
-"""The PodGroup controller: one PodGroup for the plain pods of each owner (spec 08 §1).
+"""The PodGroup controller: creates a PodGroup for pods that name none, one for each owner (spec 08 §1).
 
-The scheduler groups such pods by itself; this controller is for tools that expect the objects. It reads the same pod
-annotations as the scheduler, so that a pod gets the same gang and queue with and without it.
+The scheduler can group such pods without a PodGroup; this controller is for tools that expect the objects. Both read
+the same pod annotations, so a pod gets the same gang and queue whether or not this controller runs.
 
-A pod's bind carries the annotation that names its group (`kube.watch.ungrouped`). The controller patches a pod only if
-the scheduler leaves the pod waiting, binds the pod without that annotation, or does not decide in time.
+Each pod also needs an annotation that names its PodGroup. The scheduler normally adds that with the bind, which saves a
+write (`kube.watch.ungrouped`). The controller patches the pod if the scheduler leaves it waiting, binds it without the
+annotation, or does not decide within `BIND_S`.
 """
 
 import asyncio
@@ -55,14 +56,15 @@ _BATCH = 16
 BIND_S = 5.0
 """How long the controller waits for the scheduler's bind to annotate a new pod, before it patches the pod itself.
 
-Volcano's scheduler and older versions of vcsched wait for the annotation, the latter for up to `ungrouped.WAIT_S`.
+The patch is needed for schedulers that wait for the annotation before they bind. Volcano's scheduler does that, and
+older versions of vcsched do for up to `ungrouped.WAIT_S`.
 """
 
 
 class _Ungrouped(NamedTuple):
-    """A pod that lacks the PodGroup annotation.
+    """A pod that lacks the annotation that names its PodGroup.
 
-    The record has the key of the pod's PodGroup, and the event-loop time at which to patch the pod.
+    `key` is the PodGroup's "namespace/name". `due` is the event-loop time at which to patch the pod.
     """
 
     pod: Obj
@@ -75,7 +77,10 @@ def group_name(pod: Obj) -> str:
 
 
 def has_own_group(pod: Obj) -> bool:
-    """Whether a pod names a gang of another API, which a generated PodGroup would override (spec 10 §3)."""
+    """Return whether a pod names its gang through Kubernetes' own API: `spec.schedulingGroup` or `spec.workloadRef`.
+
+    Such a pod gets no generated PodGroup, which would override that gang (spec 10 §3).
+    """
     return bool(at(pod, "spec", "schedulingGroup") or at(pod, "spec", "workloadRef"))
 
 
@@ -119,7 +124,7 @@ def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
 def changes(group: Obj, wanted: Obj) -> Obj:
     """Return the merge patch that updates the PodGroup `group` to match `wanted`.
 
-    The queue stays unchanged, and so do fields that others have written.
+    The patch leaves the queue unchanged, and removes no label or annotation.
     """
     fields = ("minMember", "minResources", "priorityClassName", "networkTopology")
     spec = merge_patch(picked(group["spec"], fields), picked(wanted["spec"], fields))
@@ -133,9 +138,10 @@ def changes(group: Obj, wanted: Obj) -> Obj:
 
 
 def _for_first_pod(group: Obj, pod: Obj, owner: Obj | None) -> Obj:
-    """Return the merge patch that updates a deferred Job's PodGroup from the Job's first real pod.
+    """Return the merge patch that updates a PodGroup from its Job's first real pod.
 
-    Admission may have made that pod differ from the template.
+    The PodGroup of a Job that starts suspended is created from the pod template. The real pod may differ from the
+    template, for example because of a mutating webhook.
     """
     patch = changes(group, pod_group(pod, owner))
     for side, key in ("labels", keys.AUTO_RESUME), ("annotations", keys.AFTER):
@@ -146,7 +152,7 @@ def _for_first_pod(group: Obj, pod: Obj, owner: Obj | None) -> Obj:
 
 
 def resized(group: Obj, owner: Obj) -> Obj:
-    """Return a group with the size that its owner now asks for, and `minResources` in proportion."""
+    """Return a PodGroup with the `minMember` that its owner now asks for, and `minResources` scaled to match."""
     old, asked = group["spec"].get("minMember", 0), min_member(owner)
     if asked is None:
         return group
@@ -163,9 +169,10 @@ def _has_scaled_owner(obj: Obj) -> bool:
     return any(refers_to(controller_of(obj), resource) for resource in _SCALED)
 
 
-def _may_get_it_with_bind(pod: Obj) -> bool:
-    """Return whether the scheduler may still add a pod's group annotation with the bind, so that no patch is needed
-    yet.
+def _bind_may_annotate(pod: Obj) -> bool:
+    """Return whether the scheduler may still add a pod's PodGroup annotation when it binds the pod.
+
+    If so, the controller need not patch the pod yet.
     """
     return not (_is_decided(pod) or at(controller_of(pod), "kind") in SCALED_OWNERS)
 
@@ -184,9 +191,10 @@ def _clamped(least: int, owner: Obj | None) -> int:
 
 
 def _replicas(owner: Obj | None) -> int:
-    """Return the size of an owner's whole gang.
+    """Return the number of replicas of a pod's owner, which is the upper limit for the PodGroup's `minMember`.
 
-    During a rolling update, a ReplicaSet has only some of the Deployment's replicas.
+    For a ReplicaSet of a Deployment, return the Deployment's replicas. The ReplicaSet has only some of them during a
+    rolling update.
     """
     desired = parse_int(annotations_of(owner).get(keys.DESIRED_REPLICAS, ""), 32)
     return desired if desired is not None and desired > 0 else at(owner, "spec", "replicas") or 0
@@ -253,10 +261,10 @@ class PodGroupController:
             self._work.add(_group_key(new))
 
     def _job_changed(self, old: Obj | None, new: Obj | None) -> None:
-        """Record an edit of a Job's queue annotation.
+        """Schedule a Job's PodGroup to be moved to another queue if the Job's queue annotation was edited.
 
-        Only a change of the annotation moves the job, so a queue that was set directly on the PodGroup is not
-        overwritten.
+        A mere difference between the Job and its PodGroup causes no move, since somebody may have set the queue
+        directly on the PodGroup.
         """
         if old and new and annotations_of(old).get(keys.QUEUE_NAME) != annotations_of(new).get(keys.QUEUE_NAME):
             self._moved[_group_key(new)] = new
@@ -270,7 +278,7 @@ class PodGroupController:
             uid = uid_of(pod)
             due = self._ungrouped[uid].due if uid in self._ungrouped else asyncio.get_running_loop().time() + BIND_S
             self._forget(uid)
-            entry = _Ungrouped(pod, key, due if _may_get_it_with_bind(pod) else 0.0)
+            entry = _Ungrouped(pod, key, due if _bind_may_annotate(pod) else 0.0)
             self._ungrouped[uid] = self._members.setdefault(key, {})[uid] = entry
             self._work.add(key, _GATHER_S)
 
@@ -352,9 +360,9 @@ class PodGroupController:
         self._warn_if_clamped(group, owner)
 
     async def _report_refusal(self, key: str, message: str) -> None:
-        """Tell the new pods of a PodGroup why the PodGroup was refused, for example because its queue is closed.
+        """Report on the pods of a PodGroup why its creation was refused, for example because its queue is closed.
 
-        The reason is set as a pod condition. The scheduler then stops waiting for the PodGroup.
+        The pods get the condition PodScheduled=False, which also tells the scheduler to stop waiting for the PodGroup.
         """
         refusal = {"type": keys.POD_SCHEDULED, "status": "False", "reason": "PodGroupError", "message": message}
         for entry in filter(self._is_current, list(self._members.get(key, {}).values())):
@@ -435,9 +443,10 @@ class PodGroupController:
         return await self._owner_of(pod)
 
     async def _owner_of(self, obj: Obj) -> Obj | None:
-        """Read an object's owner from the API server.
+        """Fetch the ReplicaSet, StatefulSet, DaemonSet or Job that controls a pod or PodGroup, or return None.
 
-        A cached owner may be older than its pods, and would give too small a gang.
+        The owner is read from the API server. Right after a scale-up, the cache may still have the old number of
+        replicas, and the PodGroup would get too small a minimum.
         """
         reference = controller_of(obj)
         for resource in _OWNERS:

@@ -1,4 +1,4 @@
-"""The pod watch. It keeps only a summary of each pod of a vcjob."""
+"""The pod watch that the controllers share. It caches a summary of each vcjob pod, and nothing of other pods."""
 
 import time
 from collections.abc import Callable, Container, Iterable, Mapping
@@ -58,18 +58,15 @@ class JobPod(msgspec.Struct, gc=False):
 
     @property
     def is_done(self) -> bool:
-        """Whether the pod has succeeded without being interrupted.
+        """Whether the pod has really finished its work: it has succeeded, and was not interrupted.
 
-        A program may also exit with 0 because it is told to stop.
+        The phase alone does not tell, because a program may exit with 0 when it is told to stop.
         """
         return self.phase == SUCCEEDED and not self.interrupted
 
     @property
     def is_blameless(self) -> bool:
-        """Whether the pod was disrupted or rejected before it finished.
-
-        The failure was then not caused by the pod's own program.
-        """
+        """Whether the pod was ended through no fault of its own: it was disrupted, or a kubelet rejected it."""
         return self.cause in BLAMELESS and not self.is_done
 
 
@@ -77,15 +74,16 @@ _decode = msgspec.json.Decoder(WatchedPod).decode
 
 
 class Pods(Known[Pod]):
-    """The pods of vcjobs by job key, updated by a `Reflector` and by the replies to our own requests.
+    """A cache of the pods of vcjobs, which also passes events about all pods to the controllers.
 
-    Controllers set the listeners that they need:
+    The pod watch and the replies to the controllers' own requests keep it up to date. Controllers set the listeners
+    that they need:
 
     - `on_change(job key, departed pod or None)`: a pod of a vcjob has changed or is gone.
     - `on_ungrouped(pod JSON)`: for an unfinished pod that names one of `scheduler_names` but no PodGroup.
-    - `on_settled(uid)`: for any other pod, and for a deleted pod.
+    - `on_settled(uid)`: for a deleted pod, and for a pod that gets neither of the two calls above.
     - `on_volcano()`: for a pod with `VOLCANO_LABEL`.
-    - `on_judged(pod, whether it exists)`: for a pod with `keys.JUDGE_FAILURES`.
+    - `on_judged(pod, whether it exists)`: for a pod with `keys.JUDGE_FAILURES`, which the retry controller handles.
     - `on_stopped(pod)`: for a pod with `keys.STOPPED` that is not being deleted.
     - `on_listed(keys of all pods)`: after each list.
     """
@@ -104,7 +102,10 @@ class Pods(Known[Pod]):
         self._deleted = Tombstones()
 
     def of(self, job_key: str) -> Mapping[str, JobPod]:
-        """Return the pods that a job of this name controls, by name. Some may belong to an earlier job."""
+        """Return the pods of the vcjob "namespace/name", by pod name.
+
+        Some may belong to a deleted vcjob of the same name; `JobPod.job_uid` tells them apart.
+        """
         return self._by_job.get(job_key, {})
 
     def created(self, raw: bytes) -> bool:

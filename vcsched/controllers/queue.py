@@ -1,4 +1,4 @@
-"""The queue controller: states, opening and closing with the queues below, and counts of PodGroups (spec 08 §2)."""
+"""The queue controller: opens and closes queues, with their descendants, and counts their PodGroups (spec 08 §2)."""
 
 import contextlib
 from collections import Counter

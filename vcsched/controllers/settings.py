@@ -25,8 +25,8 @@ class QueueRules:
 class WebhookSettings:
     """The address and files of the admission webhook.
 
-    Without `has_checks`, the webhook only assigns pods to the scheduler and marks interrupted pods as failed. It then
-    needs no objects from the cluster.
+    If `has_checks` is False, the webhook validates nothing and sets no defaults. It then only assigns pods to the
+    scheduler and marks interrupted pods as failed, and needs no objects from the cluster.
     """
 
     address: Address

@@ -1,9 +1,11 @@
-"""The stop controller: ends each pod that has the condition `keys.STOPPED`.
+"""The stop controller: ends the pods of jobs that have reached their queue's time limit or left their GPUs idle.
 
-The pod's workload is ended too, since the workload would otherwise replace the pod. The pod gets a deadline in the
-past, so the kubelet ends the pod as for any time limit. A job is ended only after its pod has failed, so that the log
-is kept. A notebook is stopped while its pod still runs, because a failed pod could still be there when the user starts
-the notebook again.
+Such a pod has the condition `keys.STOPPED`. The controller sets the pod's `activeDeadlineSeconds` to 1, so that the
+kubelet ends it. It also ends the pod's workload, which would otherwise replace the pod:
+
+- A job whose pod has a node is ended only after the pod has failed. Ending it earlier would delete the pod's log.
+- A notebook is stopped while its pod still runs. Otherwise the failed pod could still be there when the user starts the
+  notebook again.
 """
 
 import logging
@@ -38,9 +40,9 @@ _SPECS: Final[dict[str, Obj]] = {
 
 
 class StopController:
-    """Ends each pod that has the condition `keys.STOPPED`, and its workload.
+    """Ends each pod that has the condition `keys.STOPPED`, and the pod's workload.
 
-    A work key is the "namespace/uid" of a pod. The pod's latest version is kept until the pod has been handled.
+    The keys in the work queue are the "namespace/uid" of pods. A pod's latest version is kept until it is handled.
     """
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
@@ -95,10 +97,10 @@ class StopController:
             await self._cluster.patch(kinds.POD, _reference(pod), {"status": status}, "status")
 
     async def _end(self, namespace: str, source: workloads.Source, owner: OwnerReference) -> bool:
-        """End a workload by patching its spec; for a RayCluster, end its RayJob too.
+        """End the workload `owner` by patching its spec. For a RayCluster, end its RayJob too.
 
-        Return False if the workload's kind has no field that ends it. Also return False for a Job that must continue
-        (`_goes_on`).
+        Return True if the workload is now ended or gone. Return False if its kind has no field that ends it, or if it
+        is a Job that must continue (`_goes_on`).
         """
         if source.name not in _SPECS:
             return False
@@ -114,7 +116,10 @@ class StopController:
         return True
 
     async def _goes_on(self, job: Obj) -> bool:
-        """Return whether a Job is an array, or has unfinished pods that are not stopped."""
+        """Return whether a Job must continue although one of its pods was stopped.
+
+        That is so for an array, and for a Job that has other unfinished pods which were not stopped.
+        """
         if is_array(job):
             return True
         selector = f"{keys.BATCH_JOB_NAME}={name_of(job)}"
@@ -142,9 +147,9 @@ def _reference(pod: WatchedPod) -> Obj:
 
 
 def _session_of(pod: WatchedPod) -> tuple[Resource, str, Obj] | None:
-    """Return the resource and the name of the Notebook or DevWorkspace that a pod belongs to.
+    """Return how to stop the Notebook or DevWorkspace that a pod belongs to, or None for any other pod.
 
-    Also return the patch that stops that object, as its stop button would.
+    The result has that object's resource, its name, and a patch that has the effect of its stop button.
     """
     for label in keys.NOTEBOOK_NAME, keys.DEV_WORKSPACE_NAME:
         if name := (pod.metadata.labels or {}).get(label):

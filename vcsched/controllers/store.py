@@ -1,10 +1,10 @@
-"""The cached objects of one resource.
+"""The controllers' cache of API objects, with one `Store` for each resource.
 
-A store gets objects from three sources: the watch, the replies to our own writes, and complete lists. Updates from
-these sources can arrive out of order. So an object replaces only an older version of itself, and the UIDs of deleted
-objects are remembered for a while. A controller therefore always sees its own writes.
+A store gets objects from the watch, from complete lists, and from the replies to the controllers' own writes. A
+controller therefore always sees its own writes. The three sources can deliver out of order, so a store ignores older
+versions of an object, and remembers the UIDs of deleted objects for a while.
 
-Objects that have ended are kept compressed, since nobody may ever delete them.
+Finished jobs and PodGroups are kept compressed, because they pile up in clusters where nobody deletes them.
 """
 
 from collections import OrderedDict
@@ -28,7 +28,7 @@ Listener = Callable[[Obj | None, Obj | None], None]
 
 
 class Tombstones:
-    """The UIDs of the most recently deleted objects."""
+    """The UIDs of the most recently deleted objects, kept so that a late update cannot bring one back into a cache."""
 
     def __init__(self, size: int = 0) -> None:
         self._uids: OrderedDict[str, None] = OrderedDict()

@@ -1,4 +1,4 @@
-"""The watches that fill the stores.
+"""The watches that keep the controllers' object caches (`Store`) up to date.
 
 They use the reflector of `kube`, which keeps running whatever the API server answers.
 """
@@ -28,7 +28,7 @@ _RETRY_S = 2.0
 
 
 class Reflection:
-    """A `kube` reflector that feeds `known`. `synced` is set once the first list is complete."""
+    """Lists and watches one resource, and passes the objects to `known`. `synced` is set after the first list."""
 
     def __init__(
         self,
@@ -50,10 +50,10 @@ class Reflection:
 
 
 class StoreWatch(Known[Any]):
-    """Feeds one store of a cluster with whole objects.
+    """Watches one resource, and keeps its `Store` in `cluster.stores` up to date with complete objects.
 
-    The replies to our own writes feed the store too. So an object that is missing from a list may just be newer than
-    the list, and is not removed at once. `Cluster.relist` decides, using a later list.
+    An object that is in the store but missing from the watch's list is not removed at once: a controller may have
+    created it after the list was taken. `Cluster.relist` takes another list to decide.
     """
 
     def __init__(self, cluster: Cluster, resource: Resource) -> None:

@@ -23,7 +23,7 @@ _LONGEST_TIMER_S = 3600.0  # the wall clock may be set; an early look costs noth
 class WorkQueue:
     """Calls `reconcile(key)` for each added key.
 
-    After an exception that key is retried with back-off, and others go on.
+    If the call raises an exception, the key is retried with back-off. Other keys are not held up.
     """
 
     def __init__(self, name: str, reconcile: Callable[[str], Awaitable[None]]) -> None:

@@ -1,4 +1,8 @@
-"""What the webhook changes in a new pod: the scheduling gate, and resource groups (spec 08 §3.5)."""
+"""The webhook's changes to a new pod (spec 08 §3.5).
+
+It adds a scheduling gate if the pod asks for one, and applies the scheduling settings that `--admission-conf` has for
+the pod.
+"""
 
 from collections.abc import Collection, Iterable
 from typing import Any

@@ -51,10 +51,10 @@ def field_flaws(queue: Obj) -> list[str]:
 
 
 def group_flaws(group: Obj, queues: Mapping[str, Obj]) -> list[str]:
-    """Return the reasons why a new PodGroup is refused.
+    """Return the reasons for which the webhook refuses a new PodGroup.
 
-    The queue is not checked for the PodGroup of a vcjob. That check was made when the vcjob was created, and the vcjob
-    may now only be restarting.
+    The PodGroup's queue must exist and be open, unless a vcjob owns the PodGroup. A vcjob's queue was checked when the
+    vcjob was created, and a restart, which recreates the PodGroup, must work even if the queue has closed since.
     """
     found = []
     if (name := at(group, "spec", "queue")) and "/" not in name and not owner_key(group, kinds.JOB):
@@ -105,8 +105,10 @@ class Tree:
         return ""
 
     def flaws(self, queue: Obj, max_depth: int) -> list[str]:
-        """Return the errors in a queue's position in the hierarchy, and the conflicts between the queue's limits and
-        the limits of related queues.
+        """Validate a queue's place in the hierarchy, and return the errors.
+
+        This checks for cycles, a missing parent and too great a depth. It also compares the queue's capability,
+        deserved amount and guarantee with those of its relatives.
         """
         name, parent = name_of(queue), _parent(queue)
         if name == ROOT:

@@ -1,4 +1,7 @@
-"""The kopf operator that serves the webhook. It watches nothing, and logs in only to discover the API's resources."""
+"""Serves the admission webhook with the operator framework kopf.
+
+kopf watches nothing here. It logs in to the API server only to discover the API's resources.
+"""
 
 import asyncio
 import ssl
@@ -62,7 +65,7 @@ class Server:
 
 
 class StatelessWebhookServer(kopf.WebhookServer):
-    """A kopf webhook server that removes the uid from each reviewed object, so that kopf keeps no state for the object.
+    """A kopf webhook server that removes the uid from each reviewed object, to avoid a memory leak.
 
     kopf keeps a record for each uid that it reviews in an update or a deletion, until a watch shows that the object is
     gone. Nothing is watched here, so the records would pile up. Objects without a uid share one record.

@@ -27,7 +27,10 @@ Validation = Callable[[Obj | None, Obj], Awaitable[list[str]]]
 
 
 class Webhook:
-    """The checks and defaults of the webhook. Raises `ValueError` if its file of resource groups cannot be used."""
+    """The admission handlers that set defaults in Volcano's objects and in pods, and validate Volcano's objects.
+
+    The constructor raises `ValueError` if the file of `--admission-conf` cannot be used.
+    """
 
     def __init__(self, cluster: Cluster, settings: Settings, files: WebhookSettings) -> None:
         self._cluster = cluster
@@ -153,18 +156,23 @@ class Webhook:
     async def _queue(self, name: str) -> Obj | None:
         """Return a queue by name, or None.
 
-        If it is not cached yet, as within one `kubectl apply`, read it from the API server.
+        A queue that is not in the cache is fetched from the API server, since the same `kubectl apply` may have just
+        created it.
         """
         return self._queues.get(name) or (await self._cluster.get(kinds.QUEUE, name) if is_name(name) else None)
 
 
 def register_pod_rules(registry: kopf.OperatorRegistry, scheduler_names: tuple[str, ...]) -> None:
-    """Add the two handlers that stand in for mutating policies before Kubernetes 1.36. They read only the request."""
+    """Register the two pod mutations that MutatingAdmissionPolicies make from Kubernetes 1.36 on.
+
+    One sets a new pod's `schedulerName`. The other marks an interrupted pod as failed although it exited with code 0.
+    Neither needs any object from the cluster.
+    """
 
     async def route(pod: Obj) -> Obj:
         """Return the patch that assigns a pod to this scheduler.
 
-        The chart's match conditions decide which pods get here.
+        The match conditions in the chart's webhook configuration decide for which pods this handler is called.
         """
         is_ours = at(pod, "spec", "schedulerName") in scheduler_names
         return {} if is_ours else {"spec": {"schedulerName": scheduler_names[0]}}
@@ -183,10 +191,13 @@ def _mutating(mutation: Mutation) -> Any:
 
 
 async def _fail_interrupted(*, body: kopf.Body, patch: kopf.Patch, **_: Any) -> None:
-    """Turn the reported success of a pod into a failure, as the policy in `deploy/admission/interruptions` does.
+    """Change the phase in a pod's status update from Succeeded to Failed, because the pod was interrupted.
 
-    The match conditions of that policy decide which pods are sent here. This function must not raise an exception. kopf
-    would answer with a refusal, and `failurePolicy: Ignore` does not apply to refusals.
+    This does the same as the admission policy in `deploy/admission/interruptions`, whose match conditions also decide
+    which updates are sent here.
+
+    The function must not raise an exception. kopf would then deny the status update, and `failurePolicy: Ignore` does
+    not override a denial.
     """
     patch.status.update(phase="Failed", reason=body.status.get("reason") or "Interrupted")
 

@@ -1,1 +1,4 @@
-"""The job controller (spec 09 §1 to §8). Only `controller` and `resources` send requests; the rest is pure."""
+"""The vcjob controller (spec 09 §1 to §8).
+
+Only `controller`, `resources` and `defaults` send requests to the API server. The other modules do no I/O.
+"""

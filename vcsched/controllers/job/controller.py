@@ -1,4 +1,4 @@
-"""The job controller: reads the state of one vcjob, asks `policies` and `lifecycle`, and sends the requests."""
+"""Reconciles vcjobs. `policies` and `lifecycle` decide what to do, and this module sends the API requests."""
 
 import asyncio
 import contextlib
@@ -224,9 +224,10 @@ class JobController:
         return [pod for pod in self._pods.of(key_of(job.obj)).values() if pod.job_uid == uid]
 
     def _suspects_deletion(self, memory: _Memory) -> bool:
-        """Return whether a job's pods or PodGroup have vanished.
+        """Return whether a vcjob's pods or PodGroup have vanished, which may mean that the vcjob was deleted.
 
-        The job itself may then have been deleted, before the watch has shown the deletion.
+        The watch of vcjobs may not show that deletion yet, so the caller should fetch the vcjob before recreating
+        anything.
         """
         if phase_of(memory.job.obj) not in ACTIVE[1:] or memory.flaw:
             return False
@@ -258,9 +259,10 @@ class JobController:
     async def _follow_policies(
         self, memory: _Memory, pods: list[JobPod], departed: dict[str, JobPod], now: float
     ) -> list[policies.Trigger] | None:
-        """Apply the policy action that is due for a job, and return None.
+        """Evaluate a vcjob's `policies`, and carry out the action that is due, if any.
 
-        If no action is due, return the triggers whose timeouts are still running.
+        Return None if an action was due; the caller must then end the reconciliation. Otherwise return the actions that
+        still wait for their policy's timeout.
         """
         job, phase = memory.job, phase_of(memory.job.obj)
         if memory.flaw or phase not in (*ACTIVE, RESTARTING):
@@ -280,7 +282,11 @@ class JobController:
         return None
 
     async def _act(self, memory: _Memory, due: list[policies.Trigger], pods: list[JobPod], now: float) -> None:
-        """Apply the first action that is due. A gang's restart waits until it is known whether a node has died."""
+        """Carry out the first of the policy actions in `due`, by writing the vcjob's new status.
+
+        The action is postponed in two cases. Before a failure ends the job, the kubelets get time to report the other
+        pods. Before a gang restarts, its nodes are checked, since a restart due to a dead node uses no retry.
+        """
         job = memory.job
         due = [trigger for trigger in due if trigger.action == memory.ending] or due  # peers do not change the action
         first = next((trigger for trigger in due if not trigger.target), due[0])
@@ -309,9 +315,9 @@ class JobController:
             self._record(job, Note("ExecuteAction", f"Start to execute action {first.action} ", NORMAL))
 
     def _awaits_reports(self, memory: _Memory, pods: list[JobPod], now: float) -> bool:
-        """Return whether a failed job must still wait for the kubelets to report the job's other pods.
+        """Return whether to delay the end of a failed vcjob, so that kubelets can report its other pods' failures.
 
-        If so, requeue the job.
+        If so, requeue the vcjob for the end of the delay. `last_reports` explains the purpose.
         """
         memory.failing_since_s = memory.failing_since_s or now
         if (left_s := memory.failing_since_s + last_reports.patience_s(pods) - now) > 0:
@@ -319,10 +325,9 @@ class JobController:
         return left_s > 0
 
     async def _fail_at_dead_end(self, memory: _Memory, why: str, pods: list[JobPod], now: float) -> None:
-        """Fail a job that can never end by itself.
+        """Mark a vcjob as Failed because its failed pods keep it from ever finishing. `why` is the message.
 
-        If a dead node may be the cause, requeue the job instead. Pods that failed because of a dead node will be
-        replaced.
+        If a dead node may have caused the failures, requeue the vcjob instead, since such pods will be replaced.
         """
         if self._awaits_reports(memory, pods, now):
             return
@@ -337,9 +342,11 @@ class JobController:
     async def _sync(
         self, memory: _Memory, pods: list[JobPod], departed: dict[str, JobPod], waiting: list[policies.Trigger]
     ) -> None:
-        """Reconcile a job's status, supporting objects and pods.
+        """Write a vcjob's next status, and then create or delete its pods and supporting objects as needed.
 
-        `pods` is the snapshot that the policies have seen. Later changes are handled by the next reconciliation.
+        - `pods`: the same snapshot on which the policies were evaluated. The next reconciliation sees later changes.
+        - `departed`: the pods that have disappeared and are not replaced yet, by name.
+        - `waiting`: the policy actions whose timeouts are still running.
         """
         now = time.time()
         job, key = memory.job, key_of(memory.job.obj)
@@ -384,7 +391,7 @@ class JobController:
             await self._give_up(job, memory.refusal)
 
     async def _provision(self, memory: _Memory, status: Obj) -> Note | None:
-        """Create a job's claims, plugin objects and PodGroup. Return the obstacle that the job waits for, or None."""
+        """Create a vcjob's claims, plugin objects and PodGroup. Return why that is not possible yet, or None."""
         job = memory.job
         group = self._resources.group_of(job)
         # A change of an annotation makes no new generation.
@@ -435,10 +442,10 @@ class JobController:
                 self._refused(memory, Note(lifecycle.FAILED_CREATE, f"Error creating pods: {error.message}"), error)
 
     def _refused(self, memory: _Memory, note: Note, error: ApiError) -> Note:
-        """Record that the API server has refused a request for a job, and schedule a retry. Return the note to show on
-        the job.
+        """Record that the API server has refused to create an object for a vcjob, and schedule a retry.
 
-        A temporary error is raised again instead, so that an outage does not count against the job.
+        Return the reason and message to show in the vcjob's status. A temporary error is raised again instead, so that
+        an outage does not count towards the number of refusals after which the vcjob is terminated.
         """
         if error.worth_a_retry or error.status == 404:
             raise error

@@ -10,9 +10,9 @@ from vcsched.controllers.pods import FAILED, PENDING, SUCCEEDED, JobPod
 
 
 def reason(job: Job, pods: Collection[JobPod]) -> str:
-    """Return why a job can never end by itself, or "".
+    """Return why a vcjob can never finish, given its failed pods, or "" if it still can.
 
-    Call this only if no policy is due or waiting for its timeout.
+    Call this only if none of the vcjob's `policies` is about to act, since an action may replace the failed pods.
     """
     failed = Counter(pod.task for pod in pods if pod.phase == FAILED)
     unfinished = [pod for pod in pods if not pod.finished]
@@ -36,14 +36,17 @@ def reason(job: Job, pods: Collection[JobPod]) -> str:
 
 
 def stop_reason(pods: Collection[JobPod]) -> str:
-    """Return why a job was ended by a rule of its queue, such as a time limit, or "". No policy restarts such a job."""
+    """Return why a vcjob was stopped by a rule of its queue, such as a time limit, or "" if it was not.
+
+    A vcjob that was stopped in this way fails, even if its `policies` ask for a restart.
+    """
     return next((pod.stop for pod in pods if pod.stop and (pod.phase == FAILED or not pod.node)), "")
 
 
 def are_stopping(pods: Collection[JobPod]) -> bool:
-    """Return whether a pod that was stopped by a queue's rule is still shutting down.
+    """Return whether a pod that a queue's rule has stopped, as at a time limit, is still shutting down.
 
-    Ending the job now would delete that pod and its log.
+    The vcjob should not be marked as Failed yet, because that deletes its unfinished pods and their logs.
     """
     return any(pod.stop and pod.node and pod.phase not in (FAILED, SUCCEEDED) for pod in pods)
 

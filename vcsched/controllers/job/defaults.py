@@ -1,8 +1,8 @@
-"""Writes defaults and the names of new claims into a new vcjob's spec, where Volcano's controller would expect them.
+"""Writes defaults and the names of generated claims into a new vcjob's spec, where Volcano's controller expects them.
 
-Whoever writes a field becomes its field manager, and a later server-side apply of another value conflicts. A list
-counts as one field. So if a job was created by server-side apply, the controller leaves the job's lists unchanged. The
-controller also gives up its ownership of the fields that it adds.
+Server-side apply needs care. If the controller owned a field, the user's next apply of another value would conflict. So
+for a vcjob that was created by server-side apply, the controller removes its own entry from `managedFields`. It also
+leaves lists such as `tasks` unchanged, because a list is owned as a whole.
 """
 
 import logging
@@ -21,7 +21,8 @@ _MANAGER = "vcsched"  # the API server takes it from the user agent
 async def write_defaults(cluster: Cluster, job: Job, scheduler_name: str, *, is_valid: bool) -> bool:
     """Write the defaults into a new vcjob's spec, and return whether the spec has changed.
 
-    An invalid job gets only the default for its queue, because the queue cannot change once the job has a phase.
+    An invalid vcjob gets only its default queue. That default cannot wait until the spec is fixed, because the queue is
+    immutable once the vcjob has a phase.
     """
     meta, given = job.obj["metadata"], job.obj.get("spec") or {}
     spec = given | {"queue": given.get("queue") or await cluster.namespace_queue(job.obj) or "default"}

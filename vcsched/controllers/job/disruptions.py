@@ -1,6 +1,7 @@
 """Decides which restarts of a vcjob follow from a disruption, and therefore do not count against `maxRetry`.
 
-The peers of a disrupted pod may fail long after that pod was replaced. So the job's status keeps the time of the last
+A disruption is the loss of a pod through no fault of its own, as by an eviction or a dead node. The gang's other pods
+may fail as a result, even long after the lost pod was replaced. So the vcjob's status keeps the time of the last
 disruption until the whole job restarts.
 """
 
@@ -19,7 +20,7 @@ _AFTER_REJECTION_S = 10.0
 
 
 def latest_s(job: Job, pods: Iterable[JobPod]) -> int:
-    """Return the time of the last disruption of the current run; 0 if it had none."""
+    """Return the unix time at which a pod of a vcjob was last disrupted since the job's last restart, or 0."""
     version = at(job.obj, "status", "version") or 0
     times = (int(pod.disrupted_s) for pod in pods if pod.is_blameless and pod.job_version >= version)
     return max([recorded_s(job.obj.get("status") or {}), *times])
@@ -45,11 +46,11 @@ def excuses(disrupted_s: float, trigger: policies.Trigger) -> bool:
 
 
 def failed_peers(job: Job, status: Obj, pods: Collection[JobPod]) -> set[str]:
-    """Return the names of the failed pods to replace because another pod of their gang was disrupted.
+    """Return the names of a vcjob's failed pods to replace because another pod of their gang was disrupted.
 
-    These pods are older than the disruption, exited with an error, and are covered by no policy. They are returned only
-    if the gang is below its minimum without them. Unless they are replaced too, the disrupted pod's replacement could
-    never be scheduled.
+    A pod qualifies if it is older than the disruption, exited with an error, and no policy handles its failure. Such
+    pods are replaced only if the gang would otherwise stay below its minimum. In that case the disrupted pod's
+    replacement could never be scheduled without them.
     """
     if job.spec.min_available < 2 or not (disrupted_s := recorded_s(status)):
         return set()
@@ -60,9 +61,9 @@ def failed_peers(job: Job, status: Obj, pods: Collection[JobPod]) -> set[str]:
 
 
 def may_follow_a_lost_node(job: Job, trigger: policies.Trigger) -> bool:
-    """Return whether a trigger would restart a gang because of an error that a dead node could explain.
+    """Return whether a policy would restart a gang for a pod failure that a dead node could explain.
 
-    A pod may fail when its peer's node dies.
+    The failed pod's own node may be healthy: a pod often exits with an error when the node of one of its peers dies.
     """
     cause = trigger.cause
     is_error = cause.event in (policies.POD_FAILED, policies.TASK_FAILED) and not (cause.pod and cause.pod.cause)

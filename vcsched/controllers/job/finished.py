@@ -1,6 +1,6 @@
 """Keeps a vcjob's succeeded pods counted after they are deleted, as when their node is removed.
 
-The status lists their indexes by task, such as `master:0 worker:0-2,5`.
+For that, the vcjob's status lists the indexes of the succeeded pods by task, such as `master:0 worker:0-2,5`.
 """
 
 import re
@@ -25,9 +25,10 @@ def record(pods: Iterable[JobPod]) -> str:
 
 
 def with_removed(job: Job, pods: Collection[JobPod], departed: Iterable[JobPod]) -> list[JobPod]:
-    """Return the pods of a job.
+    """Return a vcjob's `pods`, plus a stand-in for each succeeded pod that was deleted or is being deleted.
 
-    A succeeded pod that somebody else has deleted, or is deleting, is represented by a stand-in.
+    The stand-ins keep such pods from being run again. Pods that the controller itself deletes, as in a restart, get
+    none. `departed` has the pods that have recently disappeared.
     """
     version = at(job.obj, "status", "version") or 0
     by_name = {pod.name: pod for pod in pods}

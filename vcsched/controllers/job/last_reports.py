@@ -1,7 +1,7 @@
 """Delays the end of a failed vcjob until the kubelets have reported the pods that failed with it.
 
 Kubelets report at different times, so the first reported failure may be only a consequence of another pod's failure.
-The end of the job deletes all pods that still seem to run. Without the delay, the pod that really failed first could be
+Ending the job deletes all pods that still seem to run. Without the delay, the pod that really failed first could be
 deleted, with its log.
 """
 
@@ -17,10 +17,10 @@ _PHASE_S = 15.0  # it reports the pod's phase only after it has stopped the sand
 
 
 def are_needed(job: Job, trigger: policies.Trigger) -> bool:
-    """Return whether to wait for the kubelets to report the other pods before acting on a trigger.
+    """Return whether to delay a policy's action until the kubelets have reported the vcjob's other pods.
 
-    The wait is needed if the trigger ends the job right after a failure. A restart does not wait, since a restart
-    deletes all pods and their logs anyway.
+    That is so if the action ends the job right after a pod's failure, which includes a restart with no retry left.
+    Other restarts do not wait, since they delete the pods and their logs anyway.
     """
     is_last_run = (at(job.obj, "status", "retryCount") or 0) + 1 >= job.spec.max_retry
     is_failure = trigger.cause.event in (policies.POD_FAILED, policies.TASK_FAILED)
@@ -28,9 +28,7 @@ def are_needed(job: Job, trigger: policies.Trigger) -> bool:
 
 
 def patience_s(pods: Collection[JobPod]) -> float:
-    """Return how long to wait for the kubelets to report a job's other pods, counted from the first failure that was
-    seen.
-    """
+    """Return for how many seconds after a vcjob's first failure to wait for the kubelets to report its other pods."""
     running = [pod for pod in pods if pod.node and not (pod.finished or pod.deleting or pod.departed_s)]
     if any(crash.is_fatal for pod in running for crash in pod.crashes):
         return _PHASE_S

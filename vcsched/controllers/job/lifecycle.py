@@ -1,8 +1,8 @@
 """The state machine of a vcjob (spec 09 §3, §5), as pure functions from the current state to the next step.
 
-An action only changes the status: phase, version, retry count, and which pods a restart replaces. `next_step` then
-derives the deletions from that status. The controller can therefore die between any two requests; the next controller
-finishes the action without counting the retry twice.
+An action such as RestartJob only changes the status: the phase, version and retry count, and which pods to replace.
+`next_step` later derives the deletions from that status. If the controller dies midway, its successor can thus finish
+the action without counting the retry twice.
 """
 
 import copy
@@ -61,11 +61,13 @@ def restart_targets(status: Obj) -> set[str]:
 def apply_action(
     job: Job, action: str, why: str, now: float, targets: Collection[str] = (), *, disrupted_s: int = 0
 ) -> Obj | None:
-    """Return a job's status after an action, or None if the action has no effect in the job's phase.
+    """Return a vcjob's status after an action such as RestartJob, or None if the action has no effect in this phase.
 
-    If a disruption has caused a restart, `disrupted_s` is the time of the disruption. Such a restart uses no retry. The
-    job also keeps its PodGroup, and so its position in the queue. The exception is a job with a policy on the
-    PodGroup's phase, since the old phase could trigger another restart.
+    `targets` names the pods to replace in a partial restart, as `policies.target_of` does.
+
+    If a disruption has caused the restart, `disrupted_s` is the time of the disruption. Such a restart uses no retry,
+    and keeps the PodGroup and with it the job's position in the queue. The PodGroup is recreated only if the job has a
+    policy for the PodGroup's phase Unknown, which could otherwise trigger another restart.
     """
     phase = phase_of(job.obj)
     status = copy.deepcopy(job.obj.get("status") or {})
@@ -107,10 +109,10 @@ def failed(job: Job, why: str, now: float) -> Obj:
 
 
 def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None, now: float, valid: bool) -> Step:
-    """Return the next step for a job with these pods and this PodGroup. `status` is changed in place, and becomes the
-    status of the returned step.
+    """Return what to do next for a vcjob: its new status, and the objects to create and delete.
 
-    The pods of a job that is not `valid` are counted, but none is created or scaled down.
+    `status` is changed in place, and becomes the status of the returned step. If the spec is not `valid`, existing pods
+    are still counted, but no pod is created, and none is deleted to match the spec.
     """
     phase = at(status, "state", "phase") or ""
     step = Step(status)
@@ -155,18 +157,18 @@ def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None
 
 
 def needs_mark(pod: JobPod, status: Obj) -> bool:
-    """Return whether the controller must annotate a pod before deleting it, so that the deletion is not mistaken for an
-    eviction.
+    """Return whether the controller must annotate a pod before deleting it.
 
-    A pod from an earlier run of the job needs no annotation.
+    The annotation keeps the deletion from being mistaken for an eviction, which could trigger a policy. A pod from
+    before the job's last restart triggers no policy, and needs no annotation.
     """
     return not pod.marked and pod.job_version >= status.get("version", 0)
 
 
 def has_minimum(job: Job, pods: Collection[JobPod]) -> bool:
-    """Return whether a job can run without its missing pods.
+    """Return whether a vcjob has enough pods to run, even if its remaining pods cannot be created.
 
-    The job must have `minAvailable` pods, and each required task must have a pod.
+    It must have `minAvailable` pods in all, and at least one pod of each task that has a `minAvailable` of its own.
     """
     present = Counter(pod.task for pod in pods if not pod.deleting)
     needed = (task.name for task in job.spec.tasks if task.min_available)
@@ -174,7 +176,11 @@ def has_minimum(job: Job, pods: Collection[JobPod]) -> bool:
 
 
 def set_obstacle(status: Obj, obstacle: Note | None) -> None:
-    """Set the reason and message in an active job's state and condition to `obstacle`, or clear them if it is None."""
+    """Show in a vcjob's status what keeps its pods from being created. None removes an earlier such note.
+
+    The reason and message go into `status.state` and the current condition. Only a vcjob that is new, Pending or
+    Running is changed.
+    """
     state = status["state"]
     if state["phase"] not in ACTIVE or (obstacle is None and state.get("reason") not in _OBSTACLES):
         return
@@ -296,7 +302,10 @@ def _count_up(status: Obj, name: str) -> None:
 
 
 def _set(status: Obj, name: str, value: object) -> None:
-    """Set a field, leaving out zero values as Volcano does, so that its status and ours compare equal."""
+    """Set a status field, or remove it if the value is zero or empty.
+
+    Volcano's controller omits such values too, so a status that it wrote compares equal and is not written again.
+    """
     if value:
         status[name] = value
     else:

@@ -1,4 +1,4 @@
-"""Limits on a vcjob and on what it expands to (docs/reference/limits.md).
+"""Size limits for a vcjob, and for the objects that are generated from it (docs/reference/limits.md).
 
 A few lines of spec can ask for gigabytes of host lists and pods. Sizes are therefore computed from the spec, and a job
 beyond a limit is refused before anything is built from it.

@@ -107,9 +107,9 @@ def _mount_volumes(job: Job, spec: Obj) -> None:
 
 
 def _gpu_nodes(job: Job) -> dict[str, str]:
-    """Return a PodGroup annotation with the node constraints of a job's GPU pods.
+    """Return a PodGroup annotation with the node selector, node affinity and tolerations of a vcjob's GPU pods.
 
-    Return nothing if those pods differ in their constraints.
+    Return an empty dict if those pods have no such constraints, or differ in them.
     """
     stated = []
     for spec in [task.pod_spec for task in job.spec.tasks if any(map(is_gpu, quota.pod_usage(task.pod_spec)))]:
@@ -120,7 +120,10 @@ def _gpu_nodes(job: Job) -> dict[str, str]:
 
 
 def _stages(job: Job) -> dict[str, str]:
-    """Return the annotation that describes a job's stages, if its minimum includes a task with `dependsOn`."""
+    """Return the PodGroup annotation that describes the pods which a vcjob creates later, because of `dependsOn`.
+
+    The scheduler makes placeholders from it. Return an empty dict if the gang's minimum includes no such pod.
+    """
     graph = {task.name: task.prerequisites for task in job.spec.tasks}
     if not any(graph.values()):
         return {}
@@ -144,7 +147,10 @@ def _stages(job: Job) -> dict[str, str]:
 
 
 def _for_placement(built: Obj) -> Obj:
-    """Return a pod without its commands and environment, which may be long or confidential."""
+    """Reduce a pod to what the scheduler needs to place it.
+
+    Commands and environment variables are dropped, since they may be long or confidential.
+    """
     spec = built["spec"]
     for name in ("initContainers", "containers"):
         spec[name] = [picked(container, _OF_CONTAINERS) for container in spec.get(name, ())]

@@ -1,8 +1,8 @@
-"""From the state of a job's pods to the actions that its policies ask for (spec 09 §2).
+"""Evaluates a vcjob's `policies` against the state of its pods, to find the actions that are due (spec 09 §2).
 
-Events are derived from the state each time instead of being queued, and timeouts count from the pods' timestamps, so a
-restart of the controller loses neither. Every action removes its own cause, by deleting the pod or by ending the job's
-current run.
+Events such as PodFailed are not queued, but derived from the pods each time, and timeouts count from the pods'
+timestamps. A restart of the controller therefore loses neither. No action fires twice for one event, because the action
+deletes the pod or raises the job's version, after which the old pods are ignored.
 """
 
 from collections import Counter, defaultdict
@@ -54,9 +54,10 @@ class Cause(NamedTuple):
 
     @property
     def annotation(self) -> str:
-        """This event as a value for the annotation `keys.REPLACES`.
+        """This event, encoded for the annotation `keys.REPLACES`.
 
-        A replacement pod gets that annotation, so that a policy's timeout keeps running.
+        If a pod is replaced while a policy's timeout for it is running, the new pod gets this annotation. The timeout
+        then keeps running for as long as the new pod is pending.
         """
         return f"{self.event},{self.exit_code},{int(self.since_s)}"
 
@@ -78,10 +79,10 @@ class Trigger(NamedTuple):
 def triggers(
     job: Job, pods: Collection[JobPod], group_phase: str, now: float, noticed: dict[tuple[str, str], float]
 ) -> list[Trigger]:
-    """Return the actions that the policies ask for, now or later, in the order in which their causes arose.
+    """Return the actions that a vcjob's policies ask for, now or after a timeout, in the order in which they are due.
 
-    `pods` includes pods that have been deleted. For causes without a timestamp, `noticed` stores when each was first
-    seen, from one call to the next.
+    `pods` includes pods that have been deleted. Some events have no timestamp from which a timeout could count.
+    `noticed` records when each of those was first seen; pass the same dict in every call for a job.
     """
     if not job.spec.policies and not any(task.policies for task in job.spec.tasks):
         return []
@@ -127,9 +128,10 @@ def is_targeted(job: Job, targets: Collection[str], pod: JobPod) -> bool:
 
 
 def is_simply_replaced(job: Job, pod: JobPod) -> bool:
-    """Return whether a failed pod is simply created again.
+    """Return whether a failed pod is deleted and created again, without any action of the vcjob's policies.
 
-    That is so if a disruption caused the failure and no policy restarts the pod.
+    That is the default for a pod that failed because of a disruption. It does not apply if a policy handles PodEvicted,
+    or restarts the pod for PodFailed.
     """
     if pod.phase != FAILED or not pod.is_blameless or _first_match(job, Cause(POD_EVICTED, pod)):
         return False
@@ -143,18 +145,21 @@ def covers_failure(job: Job, pod: JobPod) -> bool:
 
 
 def completing_tasks(job: Job) -> list[str]:
-    """Name the tasks whose completion completes the job."""
+    """Return the names of the tasks for which a policy answers TaskCompleted with CompleteJob."""
     found = {task.name: _policy_for(job, task, TASK_COMPLETED) for task in job.spec.tasks if task.replicas}
     return [name for name, policy in found.items() if policy is not None and policy.action == COMPLETE]
 
 
 def follows_group(job: Job) -> bool:
-    """Whether a policy acts on the phase of the PodGroup."""
+    """Return whether a vcjob has a policy that acts when the vcjob's PodGroup enters the phase Unknown."""
     return _first_match(job, Cause(UNKNOWN)) is not None
 
 
 def lost_pods(job: Job, pods: Collection[JobPod], now: float) -> list[JobPod]:
-    """Return the pods that disappeared while no controller ran: the status counts them, and they do not exist."""
+    """Return stand-ins for a vcjob's pods that were deleted while no controller was running.
+
+    These are the pods that the vcjob's status still counts, but that no longer exist.
+    """
     present = {(pod.task, pod.index) for pod in pods if job.expects(pod.task, pod.index)}
     counts = Counter(task for task, _ in present)
     lost = []
@@ -233,9 +238,10 @@ def _pod_causes(job: Job, pod: JobPod) -> Iterator[Cause]:
 
 
 def _failure(job: Job, pod: JobPod) -> Cause:
-    """Return the event for a failed pod.
+    """Return the PodFailed event for a failed pod.
 
-    The event's exit code is the first of the containers' exit codes that some policy names.
+    If several containers have failed, the event gets an exit code that one of the vcjob's policies names, if there is
+    one.
     """
     task, codes = job.tasks[pod.task], {crash.exit_code for crash in pod.crashes}
     named = (each.exit_code for each in (*task.policies, *job.spec.policies) if each.exit_code in codes)

@@ -1,6 +1,7 @@
 """Creates and deletes what a vcjob needs besides its pods: claims, the objects of its plugins, and its PodGroup.
 
-An object that has the expected name but belongs to something else is used as it is, and never changed or deleted.
+If a claim or a plugin's object already exists and belongs to something else, it is used as it is, and never changed or
+deleted.
 """
 
 import asyncio
@@ -27,7 +28,10 @@ from vcsched.kube.keys import TASK_STAGES
 
 
 class Waiting(Exception):
-    """An object that the job needs is missing or not yet free. The job waits; this is not a failure."""
+    """Raised if an object that a vcjob needs is missing, or is left over from an earlier vcjob of the same name.
+
+    The vcjob waits; this is not a failure.
+    """
 
 
 class Resources:
@@ -49,7 +53,7 @@ class Resources:
         return self._groups.get(f"{job.namespace}/{manifests.group_name(job)}")
 
     async def sync_group(self, job: Job) -> None:
-        """Create the PodGroup, or update the fields that follow the job."""
+        """Create a vcjob's PodGroup, or update the PodGroup's fields that are derived from the vcjob."""
         wanted = manifests.pod_group(job, lambda name: at(self._classes.get(name), "value") or 0)
         group = self.group_of(job) or (await self._cluster.ensure(kinds.POD_GROUP, wanted))[0]
         old, new = (picked(one.get("spec") or {}, manifests.SYNCED_FIELDS) for one in (group, wanted))
@@ -64,9 +68,9 @@ class Resources:
             await self._cluster.patch(kinds.POD_GROUP, group, changes)
 
     async def sync_claims(self, job: Job, status: Obj) -> None:
-        """Create the claims for which the job has a spec.
+        """Create the PersistentVolumeClaims that a vcjob defines in `spec.volumes`.
 
-        Check that the claims that the job only names exist. Raises `Waiting`.
+        Raises `Waiting` if a claim that the vcjob refers to only by name does not exist.
         """
         for position, volume in enumerate(job.spec.volumes):
             name = job.claim_name(position)

@@ -168,9 +168,9 @@ class Job:
         return sizes
 
     def suffix(self, position: int) -> str:
-        """Return a 12-character suffix for the name of the volume at `position`.
+        """Return a 12-character suffix for the generated names of the volume `spec.volumes[position]` and its claim.
 
-        It derives from the job's UID, so a retry finds the same claim.
+        It is a hash of the vcjob's UID and the position, so every reconciliation computes the same names.
         """
         return hashlib.sha256(f"{self.uid}/{position}".encode()).hexdigest()[:12]
 

@@ -72,9 +72,10 @@ def _unheard(where: str, listed: tuple[Policy, ...], tasks: Collection[Task]) ->
 
 
 def queue_flaw(name: str, queue: Obj | None, children: int) -> str:
-    """Return why a queue accepts no new job, or "".
+    """Return why a queue accepts no new vcjob, or "". `children` is the number of its child queues.
 
-    A queue without a state counts as open, and NamespaceQueues are left to the scheduler.
+    A queue without a state counts as open. A name with a slash refers to a NamespaceQueue, which only the scheduler
+    checks.
     """
     if "/" in name:
         return ""

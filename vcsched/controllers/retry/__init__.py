@@ -1,1 +1,1 @@
-"""The retries of the Jobs that `submit` creates."""
+"""Keeps disruptions, such as evictions and lost nodes, from using up the retries of Jobs that `submit` creates."""

@@ -1,16 +1,20 @@
 """The retry controller: tells Kubernetes' Job controller which failed pods use up a retry.
 
-The Job controller judges a failed pod within a second, and an index that has failed stays failed. So each new pod gets
-the condition `keys.OWN_FAILURE` with the status Unknown. The `podFailurePolicy` from `submit` ignores the failure of
-such a pod. The retry controller later sets the real status, the *verdict*. With `backoffLimitPerIndex`, the Job
-controller judges a failed pod again until the pod is replaced, so the verdict still takes effect.
+A pod that fails only because another pod of its gang was disrupted should not use one. Finding that out takes time, but
+the Job controller judges a failed pod within a second, and an index that has failed stays failed. So:
 
-All state is on the pods, and Kubernetes counts a pod without the condition as usual. So a job's retries are bounded
-even without the retry controller.
+- Each new pod gets the condition `keys.OWN_FAILURE` with the status Unknown. The `podFailurePolicy` that `submit`
+  writes ignores the failure of such a pod.
+- After a failure, the retry controller sets the status to True or False. This is the *verdict*.
+- With `backoffLimitPerIndex`, the Job controller keeps judging a failed pod until it is replaced. So the verdict takes
+  effect if it arrives before the replacement.
 
-The Job controller waits 10 s before replacing a pod, doubled for each earlier failure in the pod's annotations. To gain
-time for the verdict, the retry controller raises the annotated number of ignored failures. After the verdict the number
-is reset. Otherwise a job's seventh disruption would cost ten minutes.
+The Job controller replaces a pod after 10 s, doubled for each earlier failure that the pod's annotations count. To gain
+time for the verdict, the retry controller raises the annotated count of ignored failures. It resets the count with the
+verdict, or else a job would wait ten minutes after its seventh disruption.
+
+All state is on the pods. The failure of a pod without the condition counts as usual, so a Job's retries stay limited
+even if the retry controller is not running.
 """
 
 import asyncio
@@ -47,10 +51,10 @@ _EVENTS = {
 
 
 class RetryController:
-    """Decides whether a failed pod uses up one of its Job's retries. Only pods with `keys.JUDGE_FAILURES` are
-    considered.
+    """Decides whether a failed pod uses up a retry of its Job, and writes the decision as a pod condition.
 
-    The verdict is written as a pod condition. A work key is "namespace/uid" of a gang's Job or of a single pod.
+    Only pods with the annotation `keys.JUDGE_FAILURES` are considered. The keys in the work queue are "namespace/uid",
+    with the uid of the Job for a gang, and otherwise that of the pod.
     """
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
@@ -149,10 +153,11 @@ class RetryController:
 
 
 def _ignored_failures(earlier: int, verdict: Verdict) -> int:
-    """Return the count of ignored failures to write on a pod. The count determines the Job controller's back-off.
+    """Return the count of ignored failures to annotate a pod with, which sets the Job controller's back-off.
 
-    The count is raised while it is undecided whether the failure uses a retry, and is reset afterwards. If a kubelet
-    has rejected the pod, the count keeps growing, since all nodes may reject the pod.
+    `earlier` is the count from the pod's predecessors. While the `verdict` is undecided, the count is raised to delay
+    the pod's replacement. Afterwards it is reset to 0, unless a kubelet rejected the pod. Then the back-off keeps
+    growing, since every node may reject the pod.
     """
     if not verdict.is_final:
         return earlier + DOUBLINGS
@@ -166,8 +171,8 @@ def _stage(verdict: Verdict) -> tuple[bool, ...]:
 def _strands_peers(pod: WatchedPod) -> bool:
     """Return whether a pod ran torchrun and was lost with its node, which leaves the other ranks stuck.
 
-    A lost node closes no connection, so the other ranks wait for up to 30 minutes. Programs other than torchrun may
-    accept a replacement pod.
+    A lost node closes no connection, so the other ranks would wait for up to 30 minutes. This is assumed only for
+    torchrun, since other programs may let a replacement pod join.
     """
     is_lost = pod.status.phase == FAILED and pod.condition(keys.DISRUPTION_TARGET).reason in _SILENT_ENDS
     is_kept = (pod.metadata.annotations or {}).get(keys.KEEP_BROKEN_GANG) == "true"

@@ -1,7 +1,8 @@
 """Keeps Jobs with `backoffLimitPerIndex`, such as those from `submit`, from blocking the deletion of a namespace.
 
-Kubernetes keeps the finalizer of such a Job's deleted pod until the pod is replaced. In a namespace that is being
-deleted no pod can be created, and the Job is deleted only after all pods. So the finalizer is removed here.
+Kubernetes keeps a finalizer on such a Job's deleted pod until the pod is replaced or the Job is gone. Neither happens
+in a terminating namespace: no pod can be created there, and the Job is deleted only after all pods. This module breaks
+the deadlock by removing the finalizer.
 """
 
 import logging

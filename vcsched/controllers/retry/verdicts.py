@@ -1,10 +1,12 @@
 """Decides which failures of a gang's pods use up a retry, and which are excused by a disruption. Pure functions.
 
-A *survivor* is a pod that was running when a peer was disrupted. The disruption excuses one failure of each survivor.
+A *survivor* is a pod that was running when another pod of its gang was disrupted. The rules are:
 
-A new pod may fail because a survivor is still stuck in the old run. So a new pod that fails while a survivor runs is
-excused too, and the whole gang restarts. After that restart no survivor is left, and the next failure counts. If the
-survivors are known to be stuck, the gang restarts at once.
+- If a survivor fails, the failure is excused.
+- If a replacement pod fails after it has run alongside a survivor, the failure is excused too, since the survivor may
+  have been stuck waiting for the old pod. The whole gang then restarts, which leaves no survivor, so the next failure
+  counts.
+- If the survivors are known to be stuck, as with torchrun after a lost node, the gang restarts at once.
 """
 
 import math
@@ -18,7 +20,10 @@ from vcsched.model.podflags import GANG_RESTARTED, PEER_DISRUPTED
 
 
 class Verdict(NamedTuple):
-    """The status and reason of the condition `keys.OWN_FAILURE`."""
+    """The decision whether a pod's failure uses up a retry: the status and reason of the condition `keys.OWN_FAILURE`.
+
+    The status is True if it does, False if it is excused, and Unknown while that is undecided.
+    """
 
     status: str
     reason: str
@@ -59,9 +64,10 @@ class Rank:
 
 
 def nodes_in_doubt(ranks: Collection[Rank]) -> set[str]:
-    """Return the nodes to check for a failure that is still unexplained.
+    """Return the nodes that must be proven alive before a pod's unexplained failure may use up a retry.
 
-    The loss of one of these nodes would excuse the failure.
+    These are the nodes of the gang's other pods. If one of them is dead, the failure is excused. Return an empty set if
+    no failure is unexplained.
     """
     if any(rank.awaits_verdict and not rank.cause and rank.verdict != SURVIVOR for rank in ranks):
         return {rank.node for rank in ranks if rank.node and not rank.failed}
@@ -71,8 +77,8 @@ def nodes_in_doubt(ranks: Collection[Rank]) -> set[str]:
 def next_verdicts(ranks: Collection[Rank], nodes: Liveness) -> list[tuple[Rank, Verdict]]:
     """Return the verdicts to write next on the pods of a gang. A verdict says whether a pod's failure uses up a retry.
 
-    After a disruption, the verdicts for the other pods are returned first. The verdict for the disrupted pod comes from
-    a later call. With this order, a controller that takes over in between reaches the same result.
+    After a disruption, the gang's other pods are marked first. The disrupted pod gets its verdict in a later call. If
+    the controller restarts in between, it still finds the undecided disrupted pod, and marks the remaining pods.
     """
     undecided = sorted((rank for rank in ranks if not rank.verdict.is_final), key=lambda rank: rank.finished_s)
     causes = {rank.cause for rank in undecided}

@@ -1,4 +1,8 @@
-"""The job plugins (spec 09 §7): what they add to each pod, and the objects that they need beside the pods."""
+"""The plugins that a vcjob can name in `spec.plugins`, such as `svc` and `ssh` (spec 09 §7).
+
+They add settings to the vcjob's pods, and create objects such as Services. They are unrelated to the scheduler's
+plugins.
+"""
 
 from vcsched.controllers.job.plugins.base import Plugin
 from vcsched.controllers.job.plugins.basic import Env, Ssh, Svc

@@ -72,7 +72,7 @@ class Flags:
 
 
 class Plugin:
-    """The base class of job plugins. An instance serves one generation of one vcjob."""
+    """The base class of the plugins in a vcjob's `spec.plugins`. A new instance is built whenever the spec changes."""
 
     name: ClassVar[str]
     defaults: ClassVar[Mapping[str, Value]] = {}
@@ -86,7 +86,7 @@ class Plugin:
         return ""
 
     def companions(self) -> list[Companion]:
-        """Return the objects that must exist before the pods do."""
+        """Return the objects, such as a Service or a Secret, that must exist before the vcjob's pods are created."""
         return []
 
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:

@@ -34,7 +34,7 @@ class Env(Plugin):
 
 
 class Svc(Plugin):
-    """Gives each pod a DNS name and the names of the others, and admits only traffic from within the job."""
+    """Gives each pod a DNS name and the names of its peers, and admits only traffic from within the job."""
 
     name = "svc"
     defaults: ClassVar[Mapping[str, Value]] = {
@@ -96,7 +96,7 @@ class Svc(Plugin):
 
 
 class Ssh(Plugin):
-    """Lets the pods of a job log in to each other with a key of their own."""
+    """Lets the pods of a job log in to each other over SSH, with a key pair that belongs to the job."""
 
     name = "ssh"
     defaults: ClassVar[Mapping[str, Value]] = {

@@ -1,4 +1,4 @@
-"""What `Client.jobs` and `Client.explain` return, and how it is read from the answers of scheduler and history."""
+"""The results of `Client.jobs` and `Client.explain`, built from the answers of the scheduler and the history."""
 
 from dataclasses import dataclass
 from typing import override
@@ -23,7 +23,10 @@ class Status:
 
 @dataclass(frozen=True, slots=True)
 class Explanation:
-    """The answer of `vcsched explain`. `helps` has changes that would let the job start, and `text` is all of it."""
+    """The answer of `vcsched explain`.
+
+    `helps` lists changes that would let the job start. `text` is the whole explanation, as the command prints it.
+    """
 
     state: str
     reason: str

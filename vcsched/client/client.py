@@ -1,4 +1,7 @@
-"""The class `Client`. Each method enters a command's context, so that the commands' code finds its options."""
+"""The class `Client`, whose methods call the code of the `vcsched` commands.
+
+That code reads its options from click's current context, so each method sets up such a context first.
+"""
 
 import logging
 import math
@@ -33,7 +36,7 @@ from vcsched.client.errors import Error, InvalidError, RefusedError, WaitTimeout
 from vcsched.client.submission import listed_words, submitted, words_of
 
 ARRIVAL_S = 5.0
-"""How long a job that exists may be unknown to the scheduler."""
+"""How long to keep asking the scheduler about a new job that it has not seen yet."""
 
 _log = logging.getLogger("vcsched.client")
 
@@ -44,14 +47,15 @@ Path = str | os.PathLike[str]
 @NAMESPACE
 @asking.SCHEDULER
 def _connection(**_: str) -> None:
-    """The options that all methods share."""
+    """A click command that only parses the connection options, which all methods of `Client` share."""
 
 
 class Client:
     """Submits and follows the jobs of one namespace, by default that of the kubeconfig's context.
 
-    The arguments are the options of the commands, with the same defaults and environment variables. A client holds no
-    connection, and threads may share it. A method takes a `Job`, or a name such as "train" or "rayjob/tune".
+    The arguments match the options of the `vcsched` commands, with the same defaults and environment variables. A
+    client holds no connection, and threads may share it. Methods identify a job by a `Job`, or by a name such as
+    "train" or "rayjob/tune".
     """
 
     def __init__(
@@ -94,7 +98,10 @@ class Client:
         script: Path | None = None,
         options: Sequence[str] = (),
     ) -> Job:
-        """Create a job as `vcsched submit` does. `options` takes its other options, such as ["--rack", "rack"]."""
+        """Create a job as `vcsched submit` does.
+
+        Pass any further options of that command in `options`, such as ["--rack", "rack"].
+        """
         limit = f"{time.total_seconds():f}s" if isinstance(time, timedelta) else time
         named = {
             "image": image, "name": name, "pods": pods, "gpus": gpus, "gpu-type": gpu_type, "cpu": cpu,
@@ -108,7 +115,7 @@ class Client:
             return submitted(wanted)
 
     def jobs(self, *, selector: str = "", queue: str = "", ended: bool = False) -> list[Status]:
-        """List the jobs that have not ended, as `vcsched jobs` does. `ended` adds the others from the history."""
+        """List the jobs that have not ended, as `vcsched jobs` does. `ended` adds ended jobs from the history."""
         query = {"namespace": self.namespace, "selector": selector, "queue": queue}
         with self._call():
             if ended:
@@ -163,9 +170,10 @@ class Client:
         return results
 
     def logs(self, job: Job | str, *, rank: int | None = None, tail: int | None = None) -> dict[str, str]:
-        """Return the output so far, by the prefixes of `vcsched logs`: "0", "1" and so on for a job of `submit`.
+        """Return each pod's output so far, or nothing if the job has not started.
 
-        A job that has not started has none. Kubernetes deletes a log with its pod.
+        The keys are the prefixes that `vcsched logs` prints: "0", "1" and so on for a job from `submit`. Kubernetes
+        deletes a log with its pod.
         """
         if min(rank or 0, tail or 0) < 0:
             raise InvalidError(f"rank is {rank} and tail is {tail}; neither may be negative")
@@ -182,7 +190,7 @@ class Client:
         return {source: "".join(each) for source, each in lines.items()}
 
     def cancel(self, job: Job | str) -> None:
-        """Delete a job with its pods and their logs, also one that has ended."""
+        """Delete a job with its pods and their logs, even if the job has already ended."""
         with self._call(), connected() as cluster:
             cancellation()(cluster, _object_of(cluster, self._job(job)), {})
 

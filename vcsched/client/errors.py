@@ -1,4 +1,4 @@
-"""The client's exceptions, and which of them stands for an error of a command."""
+"""The client's exceptions, and the mapping from the commands' errors to these exceptions."""
 
 from collections.abc import Sequence
 
@@ -43,7 +43,7 @@ class UnavailableError(Error):
 
 
 class WaitTimeoutError(Error, TimeoutError):
-    """The time is up. The jobs go on, and `results` has the present state of each."""
+    """A wait has timed out. The jobs are not cancelled, and `results` has the current state of each."""
 
     def __init__(self, message: str, results: Sequence[Result] = ()) -> None:
         super().__init__(message)

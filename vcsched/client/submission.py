@@ -1,4 +1,4 @@
-"""Turns the arguments of `Client.submit` into the words of `vcsched submit`, and creates the job from those."""
+"""Turns the arguments of `Client.submit` into a command line of `vcsched submit`, and creates the job."""
 
 import os
 from collections.abc import Iterable, Mapping
@@ -14,8 +14,10 @@ from vcsched.kube.workloads.outline import Obj
 
 
 def words_of(options: Mapping[str, object]) -> list[str]:
-    """Return a command line. None leaves an option out, and a mapping or a collection repeats it. Raises
-    `click.UsageError`."""
+    """Convert option names and values to command-line arguments of the form `--name=value`.
+
+    A value of None omits the option, and a mapping or a collection repeats it. Raises `click.UsageError`.
+    """
     return [f"--{name}={each}" for name, value in options.items() for each in _values(f"--{name}", value)]
 
 
@@ -43,7 +45,10 @@ def _texts(argument: str, values: Iterable[object]) -> list[str]:
 
 
 def listed_words(argument: str, words: object, example: list[str]) -> list[str]:
-    """Return the words of an argument that is a part of a command line. Raises `click.UsageError`."""
+    """Check that a caller has passed a list of command-line words and not one string, and return them as strings.
+
+    Raises `click.UsageError`, whose message names the parameter `argument` and shows `example`.
+    """
     if isinstance(words, str | bytes | os.PathLike) or not isinstance(words, Iterable):
         raise click.UsageError(f"{argument} is {words!r}; write a list of words, such as {example}")
     return _texts(argument, words)
@@ -63,9 +68,10 @@ def submitted(wanted: Obj) -> Job:
 
 
 def _may_name_a_script(wanted: Obj) -> bool:
-    """Return whether the options may name a script file, so that `take_script` is safe to call.
+    """Return whether the options of `submit` may name a script file, so that `take_script` is safe to call.
 
-    Without a command, or with a bare interpreter, `take_script` would read the calling program's standard input.
+    Without a command, or with only an interpreter such as `python`, `take_script` would read the script from the
+    standard input of the program that uses the client.
     """
     words = wanted["command"]
     has_operand = any(not word.startswith("-") for word in words[1:])

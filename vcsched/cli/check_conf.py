@@ -1,7 +1,7 @@
-"""`vcsched check-conf FILE`: checks a scheduler configuration as the daemon would when it loads it.
+"""`vcsched check-conf FILE`: checks a scheduler configuration as the daemon would when it loads the file.
 
-It reports everything that loading finds (spec 02 §6.3). It also creates each plugin with its arguments, which finds
-values of a wrong type and keys that no plugin reads.
+It reports all errors and warnings from loading (spec 02 §6.3). It also instantiates each plugin, to find arguments that
+have the wrong type or that the plugin does not read.
 """
 
 import json

@@ -92,8 +92,8 @@ def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
 def _reason(why: dict[str, str], wide: bool) -> str:
     """Return the text for a job's reason for waiting: the whole sentence if `wide`, or else the reason's code.
 
-    For a job that waits for a dependency, the sentence's first clause follows the code. That clause shows whether the
-    wait can end.
+    For a job that waits for another job, the code is followed by the sentence's first clause, from which the user can
+    see whether the dependency can still be met.
     """
     if wide:
         return why["sentence"]

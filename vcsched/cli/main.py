@@ -1,6 +1,7 @@
-"""The `vcsched` command: a group of subcommands, one file each, imported when it is called.
+"""The `vcsched` command, a group of subcommands with one module each.
 
-`vcsched explain` needs neither numpy nor an HTTP server, and a command at a prompt should answer at once.
+A subcommand's module is imported only when it is run, so that `vcsched explain`, for example, does not wait for numpy
+or an HTTP server to load.
 """
 
 from difflib import get_close_matches

@@ -55,8 +55,8 @@ def maintenance(
 ) -> None:
     """Announce that nodes go down at a time. Without --at or --clear, list what is announced.
 
-    Until that time the nodes take services and jobs that end before it; those of unknown length only until a lead time
-    before. No pod is evicted. A node has one maintenance, which a new announcement replaces.
+    Until then the nodes still take services, and jobs that will end in time. They stop taking jobs of unknown length a
+    lead time earlier. No pod is evicted. A node has one maintenance, which a new announcement replaces.
     """
     if (clear and start is not None) or (duration is not None and start is None):
         raise click.UsageError("give either --at, with or without --for, or --clear")
@@ -130,7 +130,10 @@ def _window(start: str, duration: str | None) -> Window:
 
 
 def _chosen(cluster: Cluster, names: tuple[str, ...], selector: str) -> list[Obj]:
-    """Return the nodes that `names` or `selector` choose. All are read first, so that a wrong name changes nothing."""
+    """Fetch the nodes given by `names` or by `selector`, or all nodes if both are empty.
+
+    An unknown name raises an error here, before the command has changed any node.
+    """
     if names:
         checked = dict.fromkeys(checked_name(name.removeprefix("node/"), "node name") for name in names)
         return [cluster.request("GET", NODE.path(name=name)) for name in checked]

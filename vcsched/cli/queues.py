@@ -35,9 +35,7 @@ def queues(resource: str, daemon: str, token: str, output: str) -> None:
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> Iterator[str]:
-    """Yield the lines of several tables: one for the resource, one for each GPU type, and one for the queues'
-    settings.
-    """
+    """Yield the tables of `vcsched queues`: for the resource, for each GPU type, and for the queues' settings."""
     yield from _table(answer, ("jobs", "waits"), wide)
     yield from outside(answer, wide)
     for of_type in answer.get("types", ()):

@@ -1,4 +1,4 @@
-"""`vcsched sandbox`: a shell on a simulated GPU cluster, in which docs/tasks/tutorial.md is played."""
+"""`vcsched sandbox`: opens a shell on a simulated GPU cluster, as used by docs/tasks/tutorial.md."""
 
 import os
 import shutil

@@ -1,6 +1,4 @@
-"""`vcsched shell`: opens a terminal with `kubectl exec`, either in a running job or in a new job whose pod
-only sleeps.
-"""
+"""`vcsched shell`: opens a terminal with `kubectl exec`, in a running job or in a new job whose pod only sleeps."""
 
 import shutil
 import signal
@@ -117,10 +115,10 @@ def _attach(kubectl: str, pod: Obj, container: str, command: tuple[str, ...]) ->
 
 
 def _delete(found: Found, status: int | None) -> None:
-    """Delete the job of a shell.
+    """Delete the Job that `vcsched shell` has created.
 
-    If the shell has an exit `status`, first record the status in an annotation. No pod would otherwise report that
-    status to the job history.
+    If the shell has an exit `status`, first record it in an annotation for the job history. The pod only runs `sleep`,
+    so its own status does not show how the shell ended.
     """
     with connected() as cluster:
         if at(cluster.find(found.path), "metadata.uid") != found.obj["metadata"]["uid"]:
@@ -132,9 +130,9 @@ def _delete(found: Found, status: int | None) -> None:
 
 
 def _leave(number: int, _: object) -> None:
-    """Handle a signal by exiting, and ignore repeats of it.
+    """Exit on a signal, and ignore repeats of that signal.
 
-    A closed terminal may send its signal twice, which would interrupt the deletion of the job.
+    A closed terminal may send its signal twice, and the second would interrupt the deletion of the shell's job.
     """
     signal.signal(number, signal.SIG_IGN)
     raise SystemExit(128 + number)

@@ -95,7 +95,7 @@ def usage(
 
 
 def _remarks(coverage: Coverage) -> list[str]:
-    """Return the reasons to distrust the sums, as clauses."""
+    """Return clauses that say why the usage sums may be too low: gaps in the records, or temporary storage."""
     since, until, remarks = coverage.since, coverage.until, []
     if coverage.missing:
         span = f"{moment(since)} to {moment(until)}" if since < until else "none of it"

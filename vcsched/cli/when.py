@@ -1,4 +1,4 @@
-"""`vcsched when`: how long a job will wait, and what the estimate rests on."""
+"""`vcsched when`: estimates how long a job will wait, and says what the estimate is based on."""
 
 from collections.abc import Iterator
 from typing import Any

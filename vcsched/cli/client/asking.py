@@ -68,11 +68,11 @@ DAEMON = together(
     ),
 )
 SCHEDULER = together(CLUSTER, DAEMON)
-"""The options that find the scheduler."""
+"""The command-line options that say how to reach the scheduler."""
 
 
 def asks(command: Callable[..., None]) -> Callable[..., None]:
-    """Add `--output` and the options that find the scheduler to a command."""
+    """Decorate a command that queries the scheduler: add `--output`, and the options for reaching the scheduler."""
     return SCHEDULER(OUTPUT(command))
 
 
@@ -91,7 +91,10 @@ def show(answer: Any, output: str, lines: Callable[[Any, bool], Iterable[str]]) 
 
 
 def is_direct(daemon: str) -> bool:
-    """Return whether only --daemon is given, so that no kubeconfig is read."""
+    """Return whether the scheduler is reached directly at the `--daemon` address, without reading a kubeconfig.
+
+    That is so if `daemon` is set, and no option such as `--kubeconfig` or `--context` is given.
+    """
     return bool(daemon) and not kubectl_flags()
 
 
@@ -101,7 +104,10 @@ def namespace_or_default(namespace: str, daemon: str) -> str:
 
 
 def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str = "", method: str | None = None) -> Any:
-    """Return the decoded answer at `path` of the scheduler at `daemon`, or by default of the cluster's leader.
+    """Send a question to the scheduler's HTTP API at `path`, and return the decoded JSON answer.
+
+    `daemon` and `token` are the values of `--daemon` and `--token`. If `daemon` is "", the scheduler is looked for on
+    this machine and then in the kubeconfig's cluster.
 
     Raises a `ClickException` whose message tells the user what to do next. The exit status is 2 for an invalid request.
     """
@@ -129,8 +135,8 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
 def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
     """Find a scheduler, send it a request, and return the status and body of the answer.
 
-    A scheduler or simulator on this machine is preferred to the leader in the kubeconfig's cluster. That preference
-    does not apply if a cluster option is given, or if the command runs as a kubectl plugin.
+    A scheduler or simulator on this machine is tried first, and then the leader in the kubeconfig's cluster. If an
+    option such as `--context` is given, or the command runs as a kubectl plugin, the cluster comes first.
     """
     ctx = click.get_current_context(silent=True)
     is_plugin = ctx is not None and ctx.command_path.startswith("kubectl ")
@@ -180,9 +186,7 @@ def _direct(daemon: str, token: str, method: str, target: str, data: bytes | Non
 
 
 def _check_token(token: str, url: str) -> None:
-    """Raise `WrongUseError` if a token is not valid in an HTTP header, or would be sent to another machine without
-    TLS.
-    """
+    """Raise `WrongUseError` if a token cannot go into an HTTP header, or would leave this machine without TLS."""
     if not (token.isascii() and token.isprintable()):
         raise WrongUseError("--token has a line break or another character that no token has")
     with suppress(ValueError):  # a host name, or no URL at all
@@ -194,6 +198,6 @@ def _check_token(token: str, url: str) -> None:
 
 
 def _url(daemon: str) -> str:
-    """Return an address with scheme and host. `:11251`, as the scheduler's flag is written, means this machine."""
+    """Complete the value of `--daemon` to a URL. An address without a host, such as `:11251`, means this machine."""
     address = f"127.0.0.1{daemon}" if daemon.startswith(":") else daemon
     return (address if "://" in address else f"http://{address}").rstrip("/")

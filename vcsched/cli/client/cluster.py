@@ -52,7 +52,10 @@ class Cluster:
 
 
 def log_in() -> Login:
-    """Return the login that the command's options name. Raises `LoginError`."""
+    """Return the API server's address and credentials, as chosen by `--kubeconfig`, `--context` and `--as`.
+
+    Raises `LoginError`.
+    """
     if not given("as") and (given("as_uid") or given_groups()):
         raise WrongUseError("--as-group and --as-uid need a user in --as")
     login = Login.load(given("kubeconfig") or kubeconfig.default_paths(), context=given("context"))
@@ -61,7 +64,11 @@ def log_in() -> Login:
 
 @contextmanager
 def connected(login: Login | None = None) -> Iterator[Cluster]:
-    """Connect to the cluster. An error of the login or of a request ends the command with one line."""
+    """Yield a connection to the API server.
+
+    A `LoginError` or `ApiError` in the `with` block becomes a `ClickException`, which ends the command with a one-line
+    message.
+    """
     try:
         with new_runner() as runner:
             cluster = Cluster(login or log_in(), runner)

@@ -15,8 +15,9 @@ from vcsched.kube.printable import printable
 
 STANDBY = "this replica stands by"
 RETRY_S = 60
-"""How long a request is retried by default: enough for the lease to expire, and for a dead node's pod to leave the
-Service.
+"""How long a request is retried by default while no scheduler leads.
+
+That is enough for the old leader's lease to expire and, if its node has died, for its pod to leave the Service.
 """
 _PAUSE_S = 1.0
 _ANNOUNCED_REPEAT = 3  # after two pauses
@@ -36,10 +37,10 @@ class Request(NamedTuple):
 
 
 def patiently(send: Callable[[], Answer]) -> Answer:
-    """Repeat a request until a leader answers or time is up, and return the last answer.
+    """Call `send` until a leading scheduler answers or the retry time is up, and return the last answer.
 
-    If a command has already waited the full time once, its later requests are sent only once each. Retries resume after
-    a leader has answered.
+    After one request has timed out, the command's later requests are not retried, so that it does not wait the full
+    time for each. Retrying resumes once a leader has answered.
     """
     ctx = click.get_current_context(silent=True)
     notes = ctx.meta if ctx is not None else {}

@@ -1,7 +1,7 @@
 """Reaches the leading scheduler through the API server.
 
-A user who may port-forward to the scheduler's pods is an administrator, and sees everything. Others go through
-`service_proxy`, and see the namespaces in which they may list PodGroups.
+A user who may port-forward to the scheduler's pods does so, counts as an administrator, and sees all namespaces. Other
+users go through `service_proxy`, and see only the namespaces in which they may list PodGroups.
 """
 
 import http.client
@@ -29,7 +29,10 @@ class NoSchedulerError(click.ClickException):
 
 
 def send(login: Login, token: str, request: Request) -> Answer:
-    """Return the leader's answer, and wait for it during a failover. Raises `click.ClickException`."""
+    """Send a request to the cluster's leading scheduler and return its answer, waiting out a failover.
+
+    Raises `click.ClickException`.
+    """
     home = checked_name(given("scheduler_namespace") or "volcano-system", "namespace")
     if may_forward(login, home):
         return patiently(partial(forwarded, login, home, request))
@@ -48,9 +51,9 @@ def may_forward(login: Login, home: str) -> bool:
 
 
 def forwarded(login: Login, home: str, request: Request, lease: str = "volcano", port: int = 0) -> Answer:
-    """Send a request to each replica by port-forward until the leader answers.
+    """Send a request by port-forward to each scheduler pod in the namespace `home`, until the leader answers.
 
-    The default `port` is the port of the health checks.
+    If `port` is 0, the pods' health-check port is used, which also serves questions.
     """
     with connected(login) as cluster:
         pods = _replicas(cluster, home, lease)
@@ -84,10 +87,10 @@ def _replicas(cluster: Cluster, home: str, lease_name: str) -> list[Any]:
 
 
 def ask_pod(login: Login, pod: Any, request: Request, port: int, needs: str) -> Answer:
-    """Send a request to one pod by port-forward, and return the status and the body.
+    """Send an HTTP request to one pod by port-forward, and return the status and the body.
 
-    If the pod cannot be reached, return 502 with an error text. The text says that the pod must run with the flag
-    `needs`.
+    If the pod cannot be reached, return 502 with a message that the pod "must run with" `needs`, such as
+    "--enable-healthz".
     """
     name, home = pod["metadata"]["name"], pod["metadata"]["namespace"]
     ports = (each for container in pod["spec"]["containers"] for each in container.get("ports") or ())

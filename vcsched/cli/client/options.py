@@ -1,4 +1,7 @@
-"""The options that commands share with kubectl. Importing this module is cheap; `cluster` uses their values."""
+"""The options that commands share with kubectl, such as `--kubeconfig` and `--namespace`.
+
+This module is quick to import. The slower module `cluster` uses the options' values to connect.
+"""
 
 import re
 from collections.abc import Callable
@@ -12,7 +15,7 @@ _NAME = re.compile(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")
 
 
 def given(name: str) -> str:
-    """Return the value of a cluster option of the running command, "" if it has none."""
+    """Return the running command's value of a connection option, such as "context" or "kubeconfig", or ""."""
     ctx = click.get_current_context(silent=True)
     return str(ctx.meta.get(f"vcsched.{name}") or "") if ctx is not None else ""
 
@@ -24,7 +27,7 @@ def given_groups() -> tuple[str, ...]:
 
 
 def kubectl_flags() -> list[str]:
-    """Return the cluster options of the running command, as kubectl takes them."""
+    """Return the running command's `--kubeconfig`, `--context` and `--as…` options, as arguments for kubectl."""
     single = [(name, given(name.replace("-", "_"))) for name in ("kubeconfig", "context", "as", "as-uid")]
     return [f"--{name}={value}" for name, value in (*single, *(("as-group", each) for each in given_groups())) if value]
 
@@ -34,7 +37,10 @@ def _keep(ctx: click.Context, param: click.Parameter, value: Any) -> None:
 
 
 def checked_name(text: str, what: str) -> str:
-    """Return a name that can be part of an API path. Raises `click.UsageError`."""
+    """Return `text` if it is a valid object name, and thus safe in an API path. Raises `click.UsageError`.
+
+    `what` says for the error message which sort of name is expected, such as "namespace".
+    """
     if not _NAME.fullmatch(text):
         raise click.UsageError(f"{text!r} is no {what}; write lower-case letters, digits, - and .")
     return text

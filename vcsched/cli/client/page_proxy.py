@@ -1,4 +1,4 @@
-"""Serves the web page by passing on each request of the browser in the user's name."""
+"""A local proxy for the scheduler's web page, which forwards the browser's requests with the user's credentials."""
 
 import mimetypes
 import re

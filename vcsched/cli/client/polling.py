@@ -1,4 +1,4 @@
-"""Polls the cluster until it shows what a command waits for, or until a timeout.
+"""Polling with a timeout, for commands that wait for something in the cluster.
 
 tenacity is imported at the first call, so a command that does not poll does not load it.
 """

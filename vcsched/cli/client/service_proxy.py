@@ -1,6 +1,7 @@
-"""Reaches the scheduler through the API server's proxy of a Service, for a user who may not port-forward.
+"""Reaches the scheduler through the API server's Service proxy, for a user who may not port-forward.
 
-The scheduler is shown a token that names the user and is of no use at the API server (`kube.caller_tokens`).
+The user's own credentials are not passed on. The scheduler gets a separate token that identifies the user, and that the
+API server does not accept (`kube.caller_tokens`).
 
 A leader whose sessions fail is not ready, but can still say why jobs wait. Such a leader is reached through a second
 Service, which includes unready pods. The second Service is tried last, because it also includes the pods of dead nodes,

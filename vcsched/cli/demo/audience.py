@@ -17,10 +17,12 @@ _DASH = " — "
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The current state of one set of the demo's gangs, as a row of the demo's table.
+    """The current state of one set of identical gangs in the demo, as a row of the demo's table.
 
     - `whole`: the number of gangs that are fully placed.
     - `broken`: the number of gangs that are only partly placed. No gang may stay in that state.
+    - `shows`: the expected result, as text.
+    - `good`: whether the state matches the expected result.
     """
 
     name: str
@@ -71,9 +73,10 @@ class Audience:
         return len(self._pods)
 
     def is_grouped(self) -> bool:
-        """Return whether the controllers have given every workload its PodGroup.
+        """Return whether the controllers have created a PodGroup for every workload of the demo.
 
-        A scheduler that starts after that sees all demand in its first session, so the weights decide the shares.
+        The demo starts the scheduler only then. Its first session thus sees all jobs, and divides the cluster by the
+        queues' weights instead of by order of arrival.
         """
         groups = self._groups.values()
         has_vcjob = any(owner.api_version == VCJOB_API for group in groups for owner in group.metadata.owner_references)

@@ -96,7 +96,10 @@ async def _perform(story: Story, kubeconfig: Path, stack: ExitStack, console: Co
 async def _watch(
     audience: Audience, view: View, scheduler: Program, controllers: Program, console: Console, fast: bool
 ) -> Sequence[Row]:
-    """Wait until the result is as expected and stays so, or time is up; returns the last state."""
+    """Show the demo's progress until the expected result is reached and stable, or until a timeout.
+
+    Return the final rows of the demo's table.
+    """
     settled_s, look_s = (0.5, 0.1) if fast else (3.0, 0.5)
     began = good_since = shown = time.monotonic()
     bound, page = 0, ""

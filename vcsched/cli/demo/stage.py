@@ -1,7 +1,7 @@
 """The processes of the demo: the scheduler and the controllers, and a client that submits objects.
 
-Both programs run with the flags and the configuration of the chart. Only addresses, paths and the period of `--fast`
-differ, and they listen on the loopback interface alone.
+Both programs run with the flags and the configuration of the Helm chart, except that they use local files and listen
+only on the loopback interface. `--fast` also shortens the session period.
 """
 
 import asyncio

@@ -8,11 +8,11 @@ submits:
 - a gang that fits no node, a gang that must stay in one rack, and a gang with a new disk for each pod;
 - a Job, a vcjob, a ReplicaSet and plain pods.
 
-The total is about what admission allows (1.2 times the cluster), so the weights decide the shares and not the order of
-arrival.
+Admission lets in jobs for 1.2 times the cluster, and the total stays near that. The two big queues therefore both get
+enough jobs admitted to fill their shares, whatever the order of arrival.
 
-The pods of a vcjob are created only after its admission, when the others may have filled the cluster. Its queue
-therefore has a guarantee.
+A vcjob creates its pods only after its admission, by which time the other jobs may have filled the cluster. The vcjob's
+queue has a guarantee, which keeps resources free for those pods.
 """
 
 import math
@@ -24,7 +24,7 @@ from vcsched.simulator.fragments import ClaimOptions, Obj
 from vcsched.simulator.world import World
 
 SET = "demo.vcsched.io/set"
-"""Label of every pod of the demo: the set it belongs to."""
+"""The label that says to which `Set` of identical gangs a pod of the demo belongs."""
 
 RACK = "demo.vcsched.io/rack"
 
@@ -41,7 +41,7 @@ VCJOB, VCJOB_API = "mpi", "batch.volcano.sh/v1alpha1"
 class Set:
     """A set of identical gangs in the demo, of which between `least` and `most` must be placed.
 
-    With `size` 1, they are single pods.
+    `size` is the number of pods in each gang. `shows` is the expected result, as text for the summary.
     """
 
     name: str
@@ -58,8 +58,10 @@ class Set:
 
 
 class Story:
-    """The scenario of the demo: the cluster's `nodes`, the objects that are `submitted`, and the expected result in
-    `sets`.
+    """The scenario of the demo.
+
+    `nodes` has the cluster's nodes, `submitted` the objects to create, and `sets` the expected result for each group of
+    jobs.
     """
 
     def __init__(self, nodes: int) -> None:

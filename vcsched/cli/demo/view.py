@@ -1,6 +1,6 @@
-"""Output of the demo: a table that is redrawn in place on a terminal, otherwise a line per change.
+"""The demo's output: on a terminal a table that is redrawn in place, and otherwise one line for each change.
 
-All of it fits 80 columns. The reasons are sentences, so they stand below the table and not in a column of it.
+The output fits 80 columns. The reasons why jobs wait are too long for a column, and are printed below the table.
 """
 
 from collections.abc import Sequence
@@ -44,7 +44,7 @@ class Terminal:
 
 
 class Plain:
-    """The view for a pipe or a log: it prints a line for each set whose state has changed."""
+    """The view for a pipe or a log: it prints a line whenever a row of the demo's table changes."""
 
     def __init__(self, console: Console) -> None:
         self._console = console
@@ -72,12 +72,12 @@ class Plain:
 
 
 def view_for(console: Console) -> Terminal | Plain:
-    """A table on a terminal, lines elsewhere."""
+    """Return the view that suits the output: a live table for a terminal, and otherwise plain lines."""
     return Terminal(console) if console.is_terminal else Plain(console)
 
 
 def table(rows: Sequence[Row], caption: str) -> Group:
-    """Return a table of the current state of each set, followed by the reasons why some wait, and the caption."""
+    """Return the demo's progress table, followed by the reasons why jobs wait, and the caption."""
     made = Table(box=SIMPLE)
     for name in _COLUMNS:
         made.add_column(name, justify="right" if "/" in name else "left", no_wrap=name != "phase")
@@ -90,7 +90,7 @@ def table(rows: Sequence[Row], caption: str) -> Group:
 
 
 def summary(rows: Sequence[Row]) -> Table:
-    """The expected and the actual result of each set."""
+    """Return the demo's final table, which compares each row's result with the expected one."""
     made = Table(box=SIMPLE, pad_edge=False)
     for name in ("job", "queue", "pods", "gangs", "expected", ""):
         made.add_column(name, justify="right" if name in ("pods", "gangs") else "left", no_wrap=True)

@@ -1,4 +1,4 @@
-"""The `helps` lines of `explain`, printed as the scheduler finds them."""
+"""Prints the `helps` lines of `explain`: the changes that would let a waiting job start."""
 
 import sys
 from collections.abc import Callable
@@ -11,9 +11,10 @@ from vcsched.kube.printable import printable
 
 
 def follow_advice(helps: dict[str, Any], poll: Callable[[], dict[str, Any]], *, wide: bool) -> None:
-    """Poll the scheduler's trials for a job, and print each helpful change as it is found.
+    """Print each change that would let a job start, as the scheduler finds it by simulation.
 
-    A terminal shows the progress on stderr.
+    `helps` is the advice so far, which the caller has already printed, and `poll` fetches its latest state. On a
+    terminal, progress is shown on stderr.
     """
     printed = words.helps(helps, wide)
     while helps.get("running"):

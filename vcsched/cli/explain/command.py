@@ -57,12 +57,12 @@ def explain(
 
 
 def look_up(about: Target, word: str, namespace: str, daemon: str, token: str, *, trial: str, ended: bool) -> Any:
-    """Return the scheduler's explanation of an object. For a job that the scheduler does not know, return the job's
-    timeline from the history.
+    """Return the scheduler's explanation of an object, or the history's timeline for a job that the scheduler lacks.
 
-    - `ended`: also prefer the timeline for a job that the scheduler knows, if the job has ended.
-    - `trial`: a name under which the caller will poll for the advice. If it is "", the request waits until the advice
-      is complete.
+    - `word`: the object's name as the user typed it.
+    - `trial`: an id under which the caller will poll for the advice on what would let the job start. If it is "", the
+      request waits until that advice is complete.
+    - `ended`: return the timeline for any job that has ended, even if the scheduler still knows the job.
     """
     try:
         answer = answer_about(lambda each: _about(each, trial, daemon, token), about, word, namespace, daemon, token)
@@ -88,8 +88,9 @@ def is_timeline(answer: Any) -> bool:
 
 
 def _job_in(answer: Any, about: Target) -> tuple[Any, bool]:
-    """Return the part of the scheduler's answer that describes a job, and whether `about` is the whole job rather than
-    one of its pods.
+    """Return the job's description from the scheduler's answer, and whether the user asked about the whole job.
+
+    The second value is False if `about` is one pod of a larger job.
     """
     job = (answer.get("group") or {}) if about.kind == "pod" else answer
     return job, about.kind != "pod" or job.get("kind") == "Pod"
@@ -98,8 +99,8 @@ def _job_in(answer: Any, about: Target) -> tuple[Any, bool]:
 def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: str, output: str) -> None:
     """Print the scheduler's explanation of one object, or the timeline of a job that has ended.
 
-    JSON and YAML output uses the scheduler's answer for as long as the scheduler knows the job. Those formats wait for
-    the complete advice.
+    With JSON or YAML output, the timeline is used only if the scheduler no longer knows the job. These formats also
+    print nothing until the advice on what would let the job start is complete.
     """
     is_text = output in ("table", "wide")
     trial = os.urandom(8).hex() if is_text else ""

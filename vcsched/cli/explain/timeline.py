@@ -17,9 +17,10 @@ from vcsched.conf.duration import length
 
 
 def find_timeline(about: Target | None, own_namespace: str, daemon: str, token: str) -> Any:
-    """Return the timeline of the latest job of a name. Raises `click.ClickException`.
+    """Fetch from the history the timeline of the latest job with the given name. Raises `click.ClickException`.
 
-    A name without a known kind may also be a uid, or KIND/NAME of a kind that is not built in.
+    If nothing is found and the user gave no known kind, a plain name is also tried as a uid, and `A/B` as KIND/NAME
+    instead of NAMESPACE/NAME.
     """
     if about is None or about.kind in ("queue", "node"):
         raise click.UsageError("--history needs the name of a job, such as job/train")

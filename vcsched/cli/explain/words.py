@@ -32,7 +32,10 @@ def counted(pods: Sequence[tuple[str, int]], most: int = sys.maxsize) -> str:
 
 
 def outside(answer: dict[str, Any], wide: bool) -> list[str]:
-    """Return a sentence for each device that pods hold outside any queue. With `wide`, it names every namespace."""
+    """Return a sentence for each resource, such as GPUs, that is in use by pods which belong to no queue.
+
+    The sentence lists the pods' namespaces: all of them with `wide`, and otherwise the first few.
+    """
     held: dict[str, list[str]] = {}
     for each in answer.get("outside", ()):
         where = each["namespace"] or "namespaces that you may not see"
@@ -44,7 +47,7 @@ def outside(answer: dict[str, Any], wide: bool) -> list[str]:
 
 
 def outside_rows(answer: dict[str, Any], wide: bool) -> list[str]:
-    """Return a `note` line of `explain` for each device that pods hold outside any queue."""
+    """Return a `note` line of `explain` for each resource that is in use by pods which belong to no queue."""
     return [row("note", text) for text in outside(answer, wide)]
 
 
@@ -93,9 +96,7 @@ def warnings(group: dict[str, Any]) -> list[str]:
 
 
 def ahead(found: dict[str, Any] | None) -> list[str]:
-    """Return the lines about the jobs and queues that are ahead of a waiting job, and the jobs that have
-    overtaken it.
-    """
+    """Return the `ahead` lines for a waiting job: which jobs and queues come first, and which jobs overtook it."""
     if found is None:
         return []
     first = (

@@ -1,5 +1,6 @@
-"""Finds a job through the labels and owners of its pods, for a user who may not read the job's object or gives
-no kind.
+"""Finds a job through the labels and owner references of its pods.
+
+This is the fallback if the user may not read the job's own object, or gives a name that matches no object.
 """
 
 import re
@@ -17,7 +18,7 @@ from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.outline import Obj, items, mapping
 
 BY_PODS = "pods"
-"""The `family` in the source of a job that was found through its pods."""
+"""The value of `Found.source.family` for a job that was found through its pods, without its own object."""
 NAME_LABELS = {
     "job": keys.BATCH_JOB_NAME,
     "vcjob": keys.JOB_NAME,
@@ -30,13 +31,17 @@ _MADE_BY = {
     "raycluster": ("rayjob", r"(.+?)(?:-raycluster)?-\w{5}"),
     "job": ("rayjob", r"(.+)"),
 }
-"""For the kind of a pod's controller: the kind that may have created that controller, and a pattern that extracts the
-creator's name from the controller's.
+"""How to guess a pod's top-level owner from the name of the pod's controller, as a Deployment from its ReplicaSet.
+
+Maps the controller's kind to the owner's kind, and to a pattern that extracts the owner's name.
 """
 
 
 def jobs_of(pod: Obj) -> Iterator[tuple[str, str | None]]:
-    """Yield the kind and name of everything that a pod may belong to, its controller first."""
+    """Yield the kind and name of each job that a pod may belong to, the pod's controller first.
+
+    The name is None for a kind whose label the pod lacks.
+    """
     labels = mapping(pod, "metadata.labels")
     kind, name = controller_of(pod) or (POD.name, pod["metadata"]["name"])
     yield kind, name
@@ -52,7 +57,8 @@ def jobs_of(pod: Obj) -> Iterator[tuple[str, str | None]]:
 def find_by_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Found | None:
     """Find a job by name through its pods, or return None.
 
-    If the name matches several kinds, choose the kind whose pods include all the others.
+    If the name matches several kinds, such as a RayJob and its Job, return the job whose pods include those of all
+    other matches. Raises `click.ClickException` if no match includes all.
     """
     members: dict[str, set[str]] = defaultdict(set)
     for pod in items(cluster.request("GET", KINDS[Pod].path(namespace)), "items"):

@@ -41,7 +41,10 @@ def logs(words: tuple[str, ...], follow: bool, rank: int | None, tail: int | Non
 
 
 def kind_and_name(words: tuple[str, ...]) -> tuple[str, str]:
-    """Return the kind, or "", and the name of a job that has pods. Raises `click.UsageError`."""
+    """Parse `KIND/NAME` or `[KIND] NAME` into a job's kind, which may be "", and its name.
+
+    Raises `click.UsageError`, also for a kind that has no pods of its own, such as a queue.
+    """
     kind, _, name = "/".join(words).rpartition("/")
     if "/" in kind:
         raise click.UsageError("give one name, such as job/train, and its namespace with -n")
@@ -53,7 +56,10 @@ def kind_and_name(words: tuple[str, ...]) -> tuple[str, str]:
 def find_job(
     cluster: Cluster, kind: str, namespace: str, name: str, versions: dict[Source, str] | None = None
 ) -> Found:
-    """Return a job by its object, or else by its pods. Raises `click.ClickException` or `ApiError`."""
+    """Find a job by name: through its own object if possible, and otherwise through its pods.
+
+    Raises `click.ClickException` or `ApiError`.
+    """
     try:
         return find_one(cluster, versions or served_kinds(cluster), kind, namespace, name)
     except NotFoundError:

@@ -1,4 +1,4 @@
-"""Says which logs of a job `logs` has not printed, and where they may be."""
+"""Builds the warnings of `vcsched logs` about logs that it could not print, with hints on where they may be."""
 
 import math
 from collections.abc import Collection, Iterator
@@ -47,11 +47,12 @@ def _gaps_by_name(job: Progress, seen: set[str]) -> Iterator[str]:
 
 
 def _resumed(job: Progress) -> float:
-    """Return the unix time at which a Job was resumed after a suspension that deleted all its pods, or infinity.
+    """Return the unix time at which a suspended Job was resumed, if the suspension deleted its pods and their logs.
 
-    Suspending and resuming change the spec twice, which `metadata.generation` shows. A Job that was created suspended,
-    for Kueue or `--after`, has had only one change, and has lost no pods.
+    Otherwise return infinity.
     """
+    # Suspending and resuming change the spec twice. A Job that was created suspended, for Kueue or `--after`, has had
+    # only one change, and has lost no pods.
     if (at(job.obj, "metadata.generation") or 1) > 2 and at(job.obj, "spec.parallelism") == len(job.ranks):
         for each in items(job.obj, "status.conditions"):
             if (each["type"], each["status"]) == ("Suspended", "False") and each.get("lastTransitionTime"):

@@ -1,7 +1,7 @@
 """Finds the pods that made a job fail, and the last lines of their logs, for `explain`.
 
-Pods and logs are fetched with the user's own permissions. Logs can show which pod failed first, but the scheduler and
-the history have no access to logs. So this module corrects the answers of the scheduler and the history.
+If several pods fail in the same second, their logs can show which failed first. The scheduler and the history cannot
+read logs, so this module reads them with the user's permissions, and corrects which pod the answer blames.
 """
 
 from contextlib import suppress
@@ -36,10 +36,10 @@ class FailedJob:
         }
 
     def restate(self, part: Obj, field: str) -> None:
-        """Rewrite the sentence `part[field]` so that it blames the pods that failed first according to the logs.
+        """Correct the sentence `part[field]` in place, so that it names the pods whose logs show they failed first.
 
-        `part` is the `trouble` of a job's answer, or the last entry of the job's timeline. The sentence stays unchanged
-        if it blames a pod that is gone or has not failed.
+        `part` is the `trouble` in the scheduler's answer about a job, or the last entry of the job's timeline. The
+        sentence stays unchanged if it names a pod that is gone or has not failed.
         """
         if self._failed_tasks in part.get(field, "").split("; "):
             self._failed_tasks = ""
@@ -89,7 +89,7 @@ class FailedJob:
 def read_failed_job(kind: str, namespace: str, name: str, uid: str) -> FailedJob | None:
     """Read a failed job with its pods and logs from the API server.
 
-    Return None if the job is gone or cannot be read, or if `uid` is given and belongs to an earlier job of that name.
+    Return None if the job is gone or cannot be read, or if `uid` is given and the job of that name has another uid.
     """
     with suppress(click.ClickException), connected() as cluster:
         job = Progress(cluster.client, find_one(cluster, served_kinds(cluster), kind.lower(), namespace, name))

@@ -14,7 +14,7 @@ from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads.outline import Obj, text
 
 PROBE_S = 5.0
-"""The pause between probes of nodes whose followed logs are silent, and the time that they have to answer."""
+"""How long a node's log streams may be silent before the node is probed, and also the timeout of the probe."""
 _MOST_PROBES = 10  # at a time
 
 _UNREACHABLE = re.compile("no route to host|is unreachable|i/o timeout|timed out|handshake timeout|connection lost")
@@ -35,7 +35,10 @@ class NodeProbes:
         self._checked_at[node] = time.monotonic()
 
     async def dead_nodes(self, followed: Callable[[], list[tuple[Obj, str]]]) -> AsyncIterator[str]:
-        """Yield a node whenever its probe fails. `followed` returns the current pods, each with a container's name."""
+        """Probe silent nodes until cancelled, and yield a node's name whenever its probe fails.
+
+        `followed` returns the pod and the container name of each log that is currently being followed.
+        """
         while True:
             since = time.monotonic()
             await asyncio.sleep(PROBE_S)
@@ -57,8 +60,8 @@ class NodeProbes:
 
 
 def is_node_down(error: ApiError) -> bool:
-    """Return whether an error means that the API server cannot reach the kubelet.
+    """Return whether the error of a log request means that the API server cannot reach the kubelet.
 
-    A client timeout counts, as the API server may try for longer.
+    A timeout in this client counts too, because the API server may take much longer to report its own timeout.
     """
     return error.reason == "Timeout" or (error.status >= 500 and bool(_UNREACHABLE.search(error.message)))

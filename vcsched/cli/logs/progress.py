@@ -38,7 +38,7 @@ POLL_S = 1.0
 OUTAGE_S = 120.0
 """How long a failing request is retried."""
 LOG_FILE = "VCSCHED_LOG_FILE"
-"""The variable in which `submit` notes where the pods keep their output."""
+"""The environment variable in which `submit --log-dir` records the path of the pods' log files."""
 _ENDS = {status.COMPLETED: "completed", status.FAILED: "failed", status.CANCELLED: "was cancelled"}
 _ROLES_S = 15.0  # an API server that has restarted refuses users until it has read the roles
 _UNPREPARED = 126  # the exit code of a container that `submit` could not prepare, or whose command cannot be run
@@ -87,7 +87,7 @@ class Progress:
         return self.is_indexed and keys.JUDGE_FAILURES in annotations and bool(self.variable("PET_NNODES"))
 
     def kept_output(self) -> str:
-        """Return a sentence on where a job from `submit` stores its output, or on how to store it.
+        """Return a sentence that says where a job from `submit` keeps its log files, or that suggests `--log-dir`.
 
         Return "" for other jobs.
         """
@@ -103,10 +103,10 @@ class Progress:
         return self.ranks[index] if index is not None and index < len(self.ranks) else index
 
     def stated_pods(self, *, with_dependent: bool = True) -> list[str]:
-        """Return the names of the pods that a vcjob's spec asks for. The list is empty for other kinds, whose pod names
-        cannot be predicted.
+        """Return the names of the pods that a vcjob's spec asks for, or an empty list for any other kind of job.
 
-        If `with_dependent` is false, a task with `dependsOn` is left out unless the task already has a pod.
+        Other kinds have pod names that cannot be predicted. If `with_dependent` is false, a task with `dependsOn` is
+        left out until it has a pod.
         """
         prefix = f"{self.obj['metadata']['name']}-"
         started = {pod["metadata"]["name"].removeprefix(prefix).rpartition("-")[0] for pod in self.pods}
@@ -119,7 +119,7 @@ class Progress:
         ]
 
     def called(self, *pods: Obj) -> str:
-        """Return how messages name some pods: by their ranks or task numbers, if the job has any."""
+        """Return a phrase that names some pods in a message, such as `ranks 0, 2-7`, `task 3` or `pod web-0`."""
         if self.is_indexed:
             return self.named(self.rank(pod) or 0 for pod in pods)
         return f"pod{'s' * (len(pods) > 1)} {listed([pod['metadata']['name'] for pod in pods], 3)}"
@@ -143,12 +143,12 @@ class Progress:
     async def fetch(self, *, follows_update: bool = False) -> None:
         """Wait for the poll interval, and then read the job and its pods again.
 
-        The job is read first, so that the pods of an ended job are final. With `follows_update`, switch to the new job
-        if `vcsched update` has replaced this one.
+        With `follows_update`, switch to the new job if `vcsched update` has replaced this one.
         """
         await asyncio.sleep(self._pause_s)
         source = self.found.source
         has_only_pods = source in LABELLED or source.family == BY_PODS
+        # The job is read before its pods, so that the pods of a job that has ended are in their final state.
         obj = self.obj if has_only_pods else await self._read()
         if at(obj, "metadata.uid") != self.obj["metadata"]["uid"]:
             if not (follows_update and (obj := await self._replacement(obj))):
@@ -185,7 +185,7 @@ class Progress:
         return self.rank(pod) or 0, pod["metadata"]["creationTimestamp"]
 
     async def _read(self) -> Obj:
-        """Return the object that has the job's name now, or an empty one."""
+        """Fetch the object that now has the job's name, which may be a newer job. Return {} if there is none."""
         try:
             return dict(await self._get(self.found.path))
         except ApiError as error:
@@ -206,7 +206,7 @@ class Progress:
         return obj if is_replacement(self.found.source, obj) else {}
 
     async def say_why_it_waits(self) -> None:
-        """Print why a pod has not started or none exists, whenever that changes."""
+        """Print why the job's pods are missing or have not started, unless the same reason was printed last time."""
         if not self.end and (why := await self._why()) and why != self._said:
             say(f"{self.found} waits: {why}")
             self._said = why
@@ -338,10 +338,10 @@ class Progress:
         return list(map(self._exit, failed)) if len(failed) <= spec.get("backoffLimit", 0) else []
 
     def first_failures(self) -> list[Exit]:
-        """Return the failures that caused the job to fail.
+        """Return the pod failure that caused the job to fail, or several if it is unclear which came first.
 
-        For an array, return the failure of the lowest-numbered failed task. For any other job, return `failed_first` of
-        the last attempt. That first failure need not be the failure that used up the Job's retries.
+        For an array, this is the failure of the lowest-numbered failed task. For any other job, it is the earliest
+        failure since the last restart, which need not be the failure that used up the Job's retries.
         """
         failed = [pod for pod in self.pods if at(pod, "status.phase") == "Failed"]
         by_rank = {_index(pod): pod for pod in failed}
@@ -358,9 +358,9 @@ class Progress:
         return failed_first(map(self._exit, failed))
 
     async def compare_logs(self) -> None:
-        """Fetch the time of the last log line of each pod that may have failed first.
+        """Fetch the time of the last log line of each pod that is tied for the first failure.
 
-        `first_failures` uses these times.
+        `first_failures` then uses these times to break the tie.
         """
         if 1 < len(first := self.first_failures()) <= _MOST_COMPARED:
             await asyncio.gather(*map(self._read_last_line, first))
@@ -389,8 +389,9 @@ class Progress:
 
 
 def _has_retry(pod: Obj, limit: int) -> bool:
-    """Return whether a failed pod will be retried: its index has a retry left, or the failure does not count against
-    the retry limit.
+    """Return whether a Job will retry a failed pod. `limit` is the Job's `backoffLimitPerIndex`.
+
+    That is so if the pod's index has a retry left, or if the failure is excused and uses no retry.
     """
     used = number_in(mapping(pod, "metadata.annotations").get(keys.INDEX_FAILURES)) or 0
     conditions = ((each.get("type"), each.get("status")) for each in items(pod, "status.conditions"))

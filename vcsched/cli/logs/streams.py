@@ -21,7 +21,7 @@ MOST_STREAMS = 200
 """The most logs that are followed at once. Each takes a connection, and macOS allows a process 256 open files."""
 RETRIES = 5
 SILENCE_S = 3.0
-"""How long a log without a response holds up the next ones, before its node is reported as not answering."""
+"""How long to wait for a log's first response before warning about its node and going on with the next log."""
 
 _REMOVED = re.compile(
     r'unable to retrieve container logs|failed to try resolving symlinks|in pod ".*" is terminated|pods ".*" not found'
@@ -35,8 +35,8 @@ Write = Callable[[str, str], None]
 class Logs:
     """Prints the logs of a job's containers: one after the other, or with `follow` all at once.
 
-    Each run of each container is read once. `write` is called for each line, with the pod's rank or name and the line.
-    By default, both are printed.
+    A container that restarts has a new log, and each log is printed once. If `write` is given, it is called instead of
+    printing, with the pod's rank or name and one line.
     """
 
     def __init__(self, job: Progress, *, follow: bool, tail: int | None = None, write: Write | None = None) -> None:
@@ -138,8 +138,9 @@ class Logs:
             say(f"{self._job.found}: a disruption stops {self._job.called(*pods)}: {cause}")
 
     def _warn_of_unfinished(self) -> None:
-        """Warn about disrupted or deleted pods that an Indexed Job has counted as completed, because they exited with
-        0.
+        """Warn if an Indexed Job has completed although some of its pods were stopped before they finished.
+
+        Kubernetes counts an evicted or deleted pod as completed if it exits with 0.
         """
         job, stopped = self._job, self._disrupted | self._deleted
         later = {job.rank(pod) for pod in self._seen if pod["metadata"]["uid"] not in stopped}
@@ -252,7 +253,8 @@ def _no_answer(pod: Obj) -> str:
 class _Printer:
     """Prints one log across reconnections, without repeating a line.
 
-    It counts the lines for each timestamp, because all updates of a progress bar have the same timestamp.
+    A new connection starts at the last timestamp. Several lines can share that timestamp, as the updates of a progress
+    bar do, so the class also counts how many of those it has printed.
     """
 
     def __init__(self, write: Callable[[str], None]) -> None:

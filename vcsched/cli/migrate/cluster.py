@@ -14,7 +14,7 @@ from vcsched.kube.http.login import Login
 from vcsched.kube.keys import SHARD_GROUP
 
 MOST_WORKLOADS = 5_000
-"""Pods, Jobs and Kueue's Workloads are only counted, so no more than this many of a kind are read."""
+"""The most Pods, Jobs or Kueue Workloads to read of each kind. The report only counts these objects."""
 
 _CUSTOM: dict[str, dict[str, tuple[str, ...]]] = {
     "volcano": {volcano.GROUP: ("Queue",), SHARD_GROUP: ("NodeShard",)},
@@ -30,7 +30,10 @@ _SCHEDULERS = {"volcano": volcano.SCHEDULER, "kai": kai.SCHEDULER, "yunikorn": y
 
 
 def read(kubeconfig: str, context: str, systems: Collection[str]) -> tuple[list[Source], list[Difference]]:
-    """Return the objects of these systems, and what could not be read. Raises `InputError`."""
+    """Fetch the objects of the named scheduling systems, such as "kueue", from a cluster. Raises `InputError`.
+
+    Return the objects, and a note for the report about each kind or path that could not be read in full.
+    """
     try:
         return asyncio.run(_Reader(Client(Login.load(kubeconfig or default_paths(), context=context))).run(systems))
     except (LoginError, ApiError) as error:

@@ -78,9 +78,10 @@ def _found(sources: Sequence[Source], wanted: Sequence[str], gaps: Sequence[Diff
 
 
 def _write(migration: Migration, folder: Path, force: bool, *, is_swap: bool) -> list[str]:
-    """Write the migration's output files, except empty ones.
+    """Write a migration's non-empty output files into `folder`, and return their paths.
 
-    If any of them exists and may not be replaced, write nothing.
+    If one of them exists and `force` is false, write nothing and raise `InputError`. `is_swap` says that vcsched
+    replaces Volcano, so that the chart values must keep Volcano's behaviour.
     """
     indented = "".join(f"    {line}\n" for line in migration.configuration.splitlines())
     gangs = "  scheduler_gangs_from: [] # as under Volcano; without this line, Jobs and JobSets are gangs\n" * is_swap

@@ -24,11 +24,11 @@ class FlavorTypes:
                     self._nodes.setdefault(name, []).append(node.read(dict[str, str], "metadata", "labels"))
 
     def offered(self, resource: str) -> set[str]:
-        """Return the types of a resource that the nodes have."""
+        """Return the GPU types of all nodes that have a resource such as `nvidia.com/gpu`."""
         return self._selected(resource, {})
 
     def type_of(self, resource: str, flavor: str) -> str:
-        """Return the type of a flavor; "" if it has several, or none that is known."""
+        """Return the GPU type of a ResourceFlavor, or "" if its type is unknown or its nodes have several."""
         types = self._types_of(resource, flavor)
         return min(types) if len(types) == 1 and UNKNOWN not in types else ""
 

@@ -73,17 +73,17 @@ class _Spec(msgspec.Struct, rename="camel"):
 
     @property
     def quotas(self) -> list[tuple[str, _Quota]]:
-        """Each quota with the name of its flavor."""
+        """All resource quotas in the spec, each paired with the name of its ResourceFlavor."""
         return [
             (each.name, quota) for group in self.resource_groups for each in group.flavors for quota in each.resources
         ]
 
 
 class _Types(NamedTuple):
-    """The resource names that stand for the GPU types of one GPU resource.
+    """The resource names for the GPU types of one resource, such as `nvidia.com/gpu:Tesla-T4` for `nvidia.com/gpu`.
 
-    - `of_flavor`: the name for each flavor that one tree of queues uses.
-    - `known`: the names of all known types.
+    - `of_flavor`: such a name for each ResourceFlavor that one tree of queues uses.
+    - `known`: the names for all known types.
     """
 
     of_flavor: dict[str, str]
@@ -197,11 +197,11 @@ def _admitted(sources: Sequence[Source]) -> dict[str, set[str]]:
 
 
 def _allowed_namespaces(source: Source, admitted: set[str], migration: Migration) -> list[str]:
-    """Return the namespaces that a ClusterQueue's `namespaceSelector` names. An empty list leaves the new queue open to
-    all.
+    """Translate a ClusterQueue's `namespaceSelector` to `allowedNamespaces`. An empty list allows all namespaces.
 
-    If the new queue allows more namespaces than the old one, record that in `migration`. `admitted` has the namespaces
-    whose workloads run in the ClusterQueue.
+    Only namespaces that the selector lists by name can be carried over. If the new queue therefore allows more than the
+    old one, a note is added to `migration`. `admitted` has the namespaces with running Workloads in the ClusterQueue;
+    if the selector excludes one of those, the new queue allows all.
     """
     if source.at("spec", "namespaceSelector") == {}:
         return []
@@ -223,11 +223,10 @@ def _allowed_namespaces(source: Source, admitted: set[str], migration: Migration
 
 
 def _exempt_from_pod_limits(exempt: set[tree.Node], ordered: Sequence[tree.Node], migration: Migration) -> None:
-    """Keep the `exempt` queues free of their cohorts' pod limits, by moving each such limit down to the cohort's other
-    members.
+    """Make sure that no cohort's limit on pods applies to the `exempt` queues, which had no pod quota in Kueue.
 
-    Kueue does not count the pods of a ClusterQueue that has no pod quota. A capability, in contrast, covers all
-    descendants.
+    Kueue does not count the pods of such a ClusterQueue, but a capability covers all queues below it. So the cohort's
+    limit is removed, and set on each member that does have a pod quota.
     """
     for node in reversed(ordered):
         if node in exempt and node.parent is not None:
@@ -244,10 +243,11 @@ def _exempt_from_pod_limits(exempt: set[tree.Node], ordered: Sequence[tree.Node]
 def _types(
     specs: Mapping[tree.Node, _Spec], flavors: FlavorTypes, migration: Migration
 ) -> dict[tree.Node, dict[str, _Types]]:
-    """Return the GPU resources whose quotas are translated by GPU type, keyed by the top queue of each tree.
+    """Decide which GPU resources get their quotas by GPU type, for each tree of queues.
 
-    A resource qualifies only if each of its flavors in that tree has a single known type. Otherwise a limit on one type
-    would also restrict the jobs of a flavor that spans several types.
+    Return the resource names of the types, by the tree's top queue and by resource. A resource is split by type only if
+    each of its flavors in that tree has a single known type. Otherwise a limit on one type would also restrict the jobs
+    of a flavor that spans several types.
     """
     used: dict[str, dict[tree.Node, dict[str, str]]] = {}  # the type by resource, top and flavor
     for node, spec in specs.items():
@@ -270,10 +270,10 @@ def _types(
 def _take_quotas(
     source: Source, spec: _Spec, node: tree.Node, types: Mapping[str, _Types], migration: Migration
 ) -> Amounts:
-    """Add the quotas of all flavors to `node`, in total and by GPU type.
+    """Translate the quotas of a ClusterQueue or Cohort into the amounts of the new queue `node`.
 
-    Return the sum of the flavors' borrowing limits, by resource. A resource is included only if every flavor has a
-    borrowing limit for it.
+    The flavors' quotas are added up, in total and by GPU type. Return the sum of the flavors' borrowing limits, by
+    resource. A resource is left out, as unlimited, if some flavor has no borrowing limit for it.
     """
     borrowing: Amounts = {}
     unlimited = set(types) if source.kind == "Cohort" else set()  # its members may have types that it does not limit
@@ -343,10 +343,10 @@ def _note_the_rest(sources: Sequence[Source], migration: Migration) -> None:
 
 
 def _managed_kinds(sources: Sequence[Source]) -> list[str]:
-    """Return the kind of each object that Kueue manages.
+    """Return the kind of each object that Kueue manages, with one entry for each object.
 
-    Such an object has Kueue's label or owns a Kueue Workload. Every integration of Kueue creates Workloads, so no list
-    of kinds is needed. The pods of a StatefulSet or LeaderWorkerSet are co-owners of the Workload, but are not counted.
+    These are the objects that have Kueue's queue label or own a Kueue Workload. Pods that own a Workload together with
+    their StatefulSet or LeaderWorkerSet are not counted as owners.
     """
     managed = {source[:4] for source in sources if source.at("metadata", "labels", QUEUE_LABEL)}
     for workload in of_kind(sources, GROUP, "Workload"):

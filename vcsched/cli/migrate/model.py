@@ -65,7 +65,10 @@ class Difference(NamedTuple):
 
 @dataclass(slots=True)
 class Migration:
-    """The result for one system: objects to apply, the text of scheduler.conf ("" for none), and the differences."""
+    """The result of translating one system's objects: what to apply, and what will behave differently.
+
+    `configuration` is the text of scheduler.conf, or "" if there is none.
+    """
 
     queues: list[Obj] = field(default_factory=list)
     priority_classes: list[Obj] = field(default_factory=list)
@@ -78,7 +81,11 @@ class Migration:
         self.differences.append(Difference(str(about), text))
 
     def note_dropped(self, about: object, fields: Obj, handled: Collection[str], advice: Mapping[str, str]) -> None:
-        """Record every field that is set but not `handled`, so that a field of a newer version is not lost silently."""
+        """Record a difference for each of an object's `fields` that is set but is not in `handled`.
+
+        This also reports fields that a newer version of the old system has added. `advice` has extra text by field
+        name.
+        """
         for name, value in fields.items():
             if name not in handled and value:
                 self.note(about, f"{name} is not carried over" + (f": {advice[name]}" if name in advice else ""))
@@ -95,7 +102,10 @@ class Migration:
         self.note_kinds((source.kind for source in sources if matches(source)), text)
 
     def note_kinds(self, kinds: Iterable[str], text: str) -> None:
-        """Record one difference for the workloads that have these kinds, if there are any."""
+        """Record one difference for some workloads, headed by their counts, such as "3 Jobs, 1 Pod".
+
+        `kinds` has the kind of each workload. Nothing is recorded if it is empty.
+        """
         if counts := Counter(kinds):
             self.note(", ".join(f"{n:,} {kind}{'s' * (n > 1)}" for kind, n in sorted(counts.items())), text)
 
@@ -109,7 +119,7 @@ def convert[T](value: Any, shape: type[T], where: str) -> T:
 
 
 def amount(quantity: Quantity, where: str) -> Fraction:
-    """Return a quantity that is not negative. Raises `InputError`."""
+    """Parse a Kubernetes quantity. Raises `InputError`, which mentions `where`, if it is invalid or negative."""
     try:
         value = exact(quantity)
     except QuantityError as error:
@@ -125,10 +135,11 @@ def of_kind(sources: Iterable[Source], group: str, kind: str) -> list[Source]:
 
 
 def configuration(*, preempt: bool, reclaim: bool) -> str:
-    """Return the shipped scheduler.conf, changed to use a tree of queues (the `capacity` plugin) and the chosen
-    evicting actions.
+    """Return a scheduler.conf for a cluster that migrates from Kueue, KAI or YuniKorn.
 
-    The `gang` plugin is set not to protect running gangs, since the other systems evict whole jobs.
+    It is the shipped configuration with a tree of queues (the `capacity` plugin), and with the actions `preempt` and
+    `reclaim` as requested. The `gang` plugin does not protect running gangs from eviction, since those systems evict
+    whole jobs.
     """
     actions = ["enqueue", "allocate", *["preempt"] * preempt, *["reclaim"] * reclaim, "backfill"]
     return f"""\

@@ -1,5 +1,6 @@
-"""Finds the values of Volcano's or YuniKorn's Helm chart where they are nested: in a parent chart's values, or in an
-object that installs a release.
+"""Finds the Helm values for Volcano's or YuniKorn's chart inside another document.
+
+That document may be a parent chart's values, or an object such as a HelmRelease or an Argo CD Application.
 """
 
 import re
@@ -32,7 +33,10 @@ class Nested(NamedTuple):
 
 
 def find(document: Any, where: str) -> list[Nested]:
-    """Return the values below the top level of a document. Raises `InputError`."""
+    """Return the Helm values for Volcano or YuniKorn that are nested in a YAML document. Raises `InputError`.
+
+    Values at the document's top level are not included. `where` names the document in error messages.
+    """
     if not isinstance(document, dict) or document.get("kind") not in _HOLDERS:
         return []
     return [each for each in _search(document, (), where, _AS_TEXT) if each.path]

@@ -68,7 +68,10 @@ def link(nodes: Sequence[Node]) -> list[Node]:
 
 
 def add_queues(ordered: Sequence[Node], migration: Migration) -> None:
-    """Add a Queue for each of the linked nodes, which get their final names and amounts."""
+    """Add a Queue manifest to `migration` for each tree node in `ordered`, the result of `link`.
+
+    The nodes' names and amounts are first adjusted in place, so that the admission webhook accepts them.
+    """
     _rename(ordered, migration)
     stated = {node: dict(node.deserved) for node in ordered}
     for node in reversed(ordered):
@@ -111,10 +114,10 @@ def spell(resource: str, value: Fraction) -> str:
 
 
 def _fit(node: Node, above: Amounts, migration: Migration) -> Amounts:
-    """Lower the amounts of a queue and of its children until they fit the queue's capability and the ancestors' limits
-    (`above`).
+    """Lower a queue's amounts to fit its own capability and `above`, the capabilities of its ancestors.
 
-    Return the limits that apply to the queue.
+    The children's deserved amounts are then scaled down, if necessary, to fit the queue's. Return the capabilities that
+    apply to the queue, including the inherited ones.
     """
     for name, least in _LEAST_LIMIT.items():
         if node.capability.get(name) == 0:

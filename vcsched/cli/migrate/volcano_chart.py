@@ -22,9 +22,9 @@ CARRIED_OVER = frozenset((
     "common_labels", "controller_config_override", "controller_worker_threads", "ignored_provisioners",
     "scheduler_feature_gates", "scheduler_name", "scheduler_pprof_enable", "scheduler_schedule_period",
 ))  # fmt: skip
-"""The keys under `custom` that mean the same in vcsched's chart.
+"""The keys under `custom` in Volcano's chart that mean the same in vcsched's chart.
 
-Images, sizes and component switches do not, as they describe Volcano's own processes.
+Images, resource sizes and component switches are not among them, because they describe Volcano's own processes.
 """
 
 

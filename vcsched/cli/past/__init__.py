@@ -1,1 +1,1 @@
-"""The client of the job history: periods, paged questions, and the list of `jobs --all`."""
+"""The commands' client of the job history: time periods, paged queries, and the output of `jobs --all`."""

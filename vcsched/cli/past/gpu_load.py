@@ -33,7 +33,7 @@ def load_titles(rows: list[dict[str, Any]]) -> tuple[str, str]:
 
 
 def load_cells(row: dict[str, Any]) -> tuple[str, str]:
-    """Return the utilisation and the idle GPU-hours of a job or a group."""
+    """Return the table cells for the GPU utilisation and the idle GPU-hours of a job or of a row of `usage`."""
     return (f"{row['gpuUtilization']:.0f}%", f"{row['idleGpuHours']:,.2f}") if "gpuUtilization" in row else ("-", "-")
 
 
@@ -43,7 +43,7 @@ def load_text(job: dict[str, Any]) -> str:
 
 
 def total_load(rows: list[dict[str, Any]]) -> dict[str, float]:
-    """Return the load of several groups together."""
+    """Return the mean GPU utilisation and total idle GPU-hours of some rows of `usage`, or {} if none was measured."""
     measured = [row for row in rows if "gpuUtilization" in row]
     if not (hours := sum(row["measuredGpuHours"] for row in measured)):
         return {}

@@ -1,4 +1,4 @@
-"""`vcsched jobs --all`: the history's jobs, completed with what the scheduler knows of those that have not ended."""
+"""`vcsched jobs --all`: lists the jobs in the history, with the scheduler's current state for the unfinished ones."""
 
 import re
 import time
@@ -18,9 +18,9 @@ from vcsched.history.answers import ENDED
 
 _ROUNDING_S = 2.0
 _PROGRESS = re.compile(r"[\d,]+ of ([\d,]+) tasks succeeded[^;]*")
-"""Matches the task counts that begin an array's message.
+"""Matches the task counts at the start of an array's message, such as "2 of 6 tasks succeeded".
 
-They give its real size, as `pods` counts only those that existed at one time.
+The total is the array's real size. The history's field `pods` counts only the pods that existed at the same time.
 """
 _UNRECORDED: dict[str, Any] = {"uid": "", "exitCode": None, "started": None, "ended": None}
 _UNRECORDED |= dict.fromkeys(("gpus", "cpus", "gpuHours", "cpuHours", "evictions"), 0)
@@ -53,10 +53,10 @@ def recorded_jobs(daemon: str, token: str, query: dict[str, str], limit: int) ->
 
 
 def _update(records: list[dict[str, Any]], live: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Copy the scheduler's queue, state and reason into the records of unfinished jobs.
+    """Copy the current queue, state and reason of the scheduler's `live` jobs into the history's `records`.
 
-    Return new records for the `live` jobs that have no record. Names are reused, so a live job matches an ended record
-    only if the job was created before that record's end.
+    Return new records for the live jobs that the history does not have yet. Jobs are matched by name. If the record of
+    that name ended before the live job was created, it belongs to an earlier job, and does not match.
     """
     latest = {(each["namespace"], each["kind"], each["name"]): each for each in reversed(records)}
     unrecorded = []

@@ -1,4 +1,4 @@
-"""Reads the pages of the history's answers (`history.answers`), and reports what they lack."""
+"""Fetches the history's answers page by page, and warns about times that the history has not recorded."""
 
 from typing import Any
 
@@ -38,9 +38,9 @@ def gap_notes(answer: dict[str, Any], since: str = "") -> list[str]:
 
 
 def first_submission(jobs: list[dict[str, Any]]) -> str:
-    """Return the time of the earliest submission among `jobs` as text, or "".
+    """Return the unix time of the earliest submission among `jobs` as text, for `warn_of_gaps`, or "" for no jobs.
 
-    A second is added, as the API rounds times down.
+    A second is added, because the API server rounds times down. A job could otherwise seem older than the history.
     """
     return str(min(job["submitted"] for job in jobs) + 1) if jobs else ""
 

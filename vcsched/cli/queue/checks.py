@@ -28,9 +28,9 @@ _ABOVE_CLUSTER = {
 
 
 def without_effect(fields: Obj, daemon: str, token: str) -> str:
-    """Return why the scheduler would ignore one of a queue's `fields`, or "".
+    """Return why the scheduler would ignore one of a queue's `fields`, such as an unknown resource, or "".
 
-    If no scheduler answers, only warn, because queues may be created before it runs.
+    If no scheduler answers, print a warning and return "", because queues may be created before a scheduler runs.
     """
     amounts = {field: value for field, value in fields.items() if isinstance(value, dict)}
     settings = [(field, name) for field, value in amounts.items() for name in value if value[name] is not None]
@@ -69,7 +69,10 @@ def _stated(fields: Obj, *wanted: str) -> list[tuple[str, str, str]]:
 
 
 def _above_cluster(fields: Obj, offered: list[str], daemon: str, token: str) -> Iterator[str]:
-    """Yield a warning for each amount above the cluster's total. It is not an error, since nodes may be added."""
+    """Yield a warning for each guarantee or deserved amount in `fields` that exceeds the cluster's total.
+
+    This is not an error, since nodes may be added.
+    """
     for field, name, amount in _stated(fields, *_ABOVE_CLUSTER):
         counted = name if name in offered else split_name(name)[0]  # the only type is not counted separately
         if counted not in offered:
@@ -88,10 +91,13 @@ def fractions(fields: Obj) -> Iterator[str]:
 
 
 def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterator[str]:
-    """Yield a warning for each guarantee or deserved amount of the queue `made` that exceeds its own capability.
+    """Yield a warning for each guarantee or deserved amount of a queue that exceeds the queue's own capability.
 
-    Nothing is checked unless `changed` includes the guarantee, deserved or capability. The admission webhook is not
-    enough: the webhook is optional, and does not compare an amount for one GPU type with the limit for all GPUs.
+    `made` is the Queue as the API server has returned it, and `changed` the spec fields that the command has set. The
+    check runs only if one of the three amounts was set.
+
+    The admission webhook has a similar check, but it is optional, and does not compare an amount for one GPU type with
+    the capability for all GPUs.
     """
     if not changed.keys() & {"capability", "deserved", "guarantee"}:
         return
@@ -108,11 +114,11 @@ def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterat
 def _comparable(
     shares: quota.Amounts, limits: quota.Amounts, daemon: str, token: str
 ) -> Iterator[tuple[list[str], list[str]]]:
-    """Yield the comparisons to make between a queue's `shares` and its `limits`.
+    """Yield which of a queue's guaranteed or deserved amounts (`shares`) to compare with which capabilities.
 
-    Each comparison is a pair of lists: resource names in `shares`, and resource names in `limits`. The sum over the
-    first list must not exceed the sum over the second. For example, the shares of all GPU types are compared with the
-    limit of `nvidia.com/gpu`.
+    Each item is a pair of lists: resource names in `shares`, and resource names in `limits`. The sum over the first
+    list must not exceed the sum over the second. For example, the amounts of all GPU types are compared with the
+    capability for `nvidia.com/gpu`.
     """
     for name, limit in limits.items():
         if limit or name not in (resources.CPU, resources.MEMORY):  # 0 of these is no limit
@@ -134,7 +140,10 @@ def _terms(amounts: quota.Amounts, names: list[str]) -> str:
 
 
 def _offered_types(resource: str, daemon: str, token: str) -> list[str]:
-    """Return the names of a resource's GPU types that nodes have; none if the scheduler does not answer."""
+    """Return a name such as `nvidia.com/gpu:Tesla-T4` for each GPU type of `resource` in the cluster.
+
+    The list is empty if the scheduler does not answer.
+    """
     try:
         offered, groups = (
             ask(daemon, token, "/queues", {}).get("offered", []),
@@ -148,19 +157,19 @@ def _offered_types(resource: str, daemon: str, token: str) -> list[str]:
 def _types(resource: str, offered: list[str], groups: list[Obj]) -> set[str]:
     """Return the GPU types of a resource that the cluster has.
 
-    They come from the resource names in `offered`. A cluster with a single type may list none there, so the node
-    `groups` are the fallback.
+    They are taken from names such as `nvidia.com/gpu:Tesla-T4` in `offered`. A cluster with a single type may have no
+    such names. The types then come from `groups`, the rows of the scheduler's answer to `/nodes`.
     """
     types = {each for other, named in map(split_name, offered) if other == resource for each in named}
     return types or {each for group in groups for each in group["gpuType"].split(",") if each}
 
 
 def tree_flaws(cluster: Cluster, made: Obj, changed: Obj) -> list[str]:
-    """Return the conflicts between the queue `made` and its relatives in the tree of queues.
+    """Return the conflicts between a newly written Queue (`made`) and its relatives in the tree of queues.
 
-    Nothing is checked unless the queue's amounts or parent are among the `changed` fields. The webhook refuses such
-    conflicts too, but the webhook is optional. The depth of the tree is not checked, because only the controllers know
-    the maximum depth.
+    The check runs only if the spec fields in `changed` include the parent or an amount. It repeats the check of the
+    admission webhook, which may not be installed. The depth of the tree is not checked, because only the controllers
+    know the maximum.
     """
     queues: dict[str, Obj] = {}
     if changed.keys() & {"parent", "capability", "deserved", "guarantee"}:

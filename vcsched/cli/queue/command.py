@@ -33,7 +33,10 @@ def _name(_: click.Context, __: click.Parameter, word: str) -> str:
 
 
 def _amounts(ctx: click.Context, _: click.Parameter, text: str) -> dict[str, str | None]:
-    """Parse a list of amounts. For `set`, RESOURCE- becomes None, which removes it in a merge patch."""
+    """Parse an option value such as `cpu=64,memory=1Ti`.
+
+    For `queue set`, an entry `RESOURCE-` gets the value None, which removes that resource in a merge patch.
+    """
     words = [each.strip() for each in text.split(",") if each]
     removed = [each for each in words if ctx.command.name == "set" and each.endswith("-") and "=" not in each]
     found = {name.strip(): amount for name, _, amount in (each.partition("=") for each in words if each not in removed)}
@@ -50,7 +53,7 @@ def _amounts(ctx: click.Context, _: click.Parameter, text: str) -> dict[str, str
 
 
 def _limit(ctx: click.Context, _: click.Parameter, text: str | None) -> Obj:
-    """Return the metadata that sets a protection limit. For `set`, `none` removes it."""
+    """Parse `--protection-limit` into the Queue metadata that sets it. For `queue set`, `none` removes the limit."""
     if text is None:
         return {}
     if text == "none":
@@ -142,7 +145,10 @@ def create(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) 
 @queue.command("set", epilog="Example: vcsched queue set research --capability nvidia.com/gpu=96,cpu-")
 @_FIELDS
 def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) -> None:
-    """Change a queue. Fields and resources that are not named stay; RESOURCE- removes one, and none a setting."""
+    """Change a queue. Fields and resources that are not named stay.
+
+    RESOURCE- removes a resource from a list of amounts, and the value `none` removes a setting.
+    """
     given = settings.take(fields)
     if not (spec := _spec(given, **fields)) and not metadata and not given:
         raise click.UsageError("give what is to change, such as --weight 2")
@@ -161,7 +167,10 @@ def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: An
 
 
 def _spec(given: Obj, force: bool, daemon: str, token: str, allowed_namespaces: list[str] | None, **fields: Any) -> Obj:
-    """Return the given fields as a Queue's spec, after checking them and the `given` settings."""
+    """Build a Queue's spec from the command's options, and check that the scheduler would not ignore any of them.
+
+    `given` has the settings that are stored as annotations. They are checked too, but are not part of the result.
+    """
     spec = {field: value for field, value in fields.items() if value or value is False}
     if not force and (flaw := checks.without_effect(spec | settings.named_gpus(given), daemon, token)):
         raise WrongUseError(printable(f"{flaw} (--force sets it anyway)"))
@@ -172,11 +181,11 @@ def _spec(given: Obj, force: bool, daemon: str, token: str, allowed_namespaces: 
 
 
 def _covering_guarantee(spec: Obj, deserved: Obj) -> Obj:
-    """Return a queue's spec with `deserved` raised to the queue's guarantee, as the webhooks of vcsched and Volcano
-    require.
+    """Return a queue's `spec` with its deserved amounts raised to at least its guarantee.
 
-    The plugins `proportion` and `capacity` give a queue its guarantee anyway. Deserved amounts that `spec` already
-    states are kept.
+    The webhooks of vcsched and Volcano require that. It does not change the queue's share, since the scheduler gives a
+    queue its guarantee anyway. `deserved` has the existing Queue's amounts. A deserved amount that `spec` itself sets
+    is not raised.
     """
     raised = {
         name: amount

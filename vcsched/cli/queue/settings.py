@@ -1,4 +1,7 @@
-"""The flags of `queue create` and `queue set` for caps on users, time limits and idle times, which are annotations."""
+"""The flags of `queue create` and `queue set` for caps on users, time limits and idle times.
+
+These settings are stored as annotations of the Queue.
+"""
 
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
@@ -36,10 +39,9 @@ def _gpus(ctx: click.Context, _: click.Parameter, text: str | None) -> str | Non
 
 
 def _gpu_changes(text: str) -> tuple[dict[str, int] | None, list[str]]:
-    """Parse a list of GPU amounts, and return two values.
+    """Parse the value of `--max-gpus-per-user` into the amounts to set and the resource names to remove.
 
-    The first has the amounts to set, or is None if they cannot be parsed. The second has the resource names to remove,
-    which the list writes as `RESOURCE-`.
+    The amounts are None if they cannot be parsed. A resource to remove is written as `RESOURCE-`.
     """
     entries = [each.strip() for each in text.split(",")]
     removals = [each for each in entries if each.endswith("-") and user_caps.is_gpu_name(each[:-1])]
@@ -88,7 +90,7 @@ OPTIONS = together(
 
 
 def take(fields: dict[str, Any]) -> dict[str, str]:
-    """Remove the values of `OPTIONS` from a command's arguments, and return the given ones by annotation."""
+    """Remove the values of `OPTIONS` from a command's arguments, and return those that were set, by annotation key."""
     values = {key: fields.pop(_flag(key).replace("-", "_")) for key in _KEYS}
     return {key: text for key, text in values.items() if text is not None}
 
@@ -114,7 +116,10 @@ def with_settings(metadata: Obj, given: Mapping[str, str], existing: Obj | None 
 
 
 def contradictions(cluster: Cluster, made: Obj, given: Mapping[str, str]) -> Iterator[str]:
-    """Yield a warning for each setting that is overruled by another setting of the same queue or of an ancestor."""
+    """Yield a warning for each of the `given` settings that another setting overrules.
+
+    The other setting may be on the Queue `made` itself, or on one of its ancestors.
+    """
     path = _with_parents(cluster, made) if given else {}
     stated = list(path.values())
     times = queue_times(stated)
@@ -135,7 +140,7 @@ def contradictions(cluster: Cluster, made: Obj, given: Mapping[str, str]) -> Ite
 
 
 def without_readings(given: Mapping[str, str], daemon: str, token: str) -> Iterator[str]:
-    """Yield a warning if the idle rule is turned on while the history has no readings of GPUs."""
+    """Yield a warning if `--idle-warn-after` is set, but the history has no GPU measurements of running jobs."""
     if given.get(keys.IDLE_WARN_AFTER, NONE) not in (NONE, "0") and not running_loads(daemon, token):
         yield (
             "no running job has readings of its GPUs, and none is idle without them; if GPU jobs run, check the "
@@ -144,7 +149,7 @@ def without_readings(given: Mapping[str, str], daemon: str, token: str) -> Itera
 
 
 def _with_parents(cluster: Cluster, made: Obj) -> dict[str, dict[str, str]]:
-    """Return the annotations of a Queue and of its named ancestors, by name and nearest first."""
+    """Return the annotations of a Queue and of each of its ancestors, by queue name and nearest first."""
     path = {made["metadata"]["name"]: _annotations(made)}
     parent = at(made, "spec.parent")
     with suppress(ApiError):  # the queue is written, even if the caller may not read the others

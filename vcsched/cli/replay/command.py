@@ -123,7 +123,7 @@ def replay(
 
 
 def _check_output(output: Path, inputs: list[Path]) -> None:
-    """Refuse, before any work, a report that cannot be written or that would replace an input."""
+    """Raise `WrongUseError` if the report cannot be written to `output`, or would overwrite one of the `inputs`."""
     if os.path.isdir(output) or output.suffix.lower() == ".json":
         raise WrongUseError(f"-o {output}: name the HTML file, such as replay.html; the JSON file is written beside it")
     for path in (output, output.with_suffix(".json")):

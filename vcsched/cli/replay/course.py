@@ -1,11 +1,12 @@
 """Simulates one replay: jobs arrive, are placed by real sessions, run for their time and leave.
 
-The simulated clock jumps from one event to the next, by at least `period_s`, and a session follows each jump. The
-session is skipped while no job waits. It is also skipped if no job has arrived or left and the last session changed
-nothing. The reasons why jobs wait are computed only at the end.
+The simulated clock jumps from one event to the next, by at least `period_s`, and a session follows each jump. Sessions
+that cannot change anything are skipped: when no job waits, or when no job has arrived or left and the last session
+changed nothing. The reasons why jobs wait are computed only at the end.
 
-Some timers, such as those of reservations, do not call `Session.wake_in`. So while jobs wait, sessions also run between
-distant events, in steps that grow with the time since the last event.
+Some decisions depend on time alone, such as reserving nodes for a job that has waited long, and request no wake-up with
+`Session.wake_in`. So while jobs wait, extra sessions run between distant events, at intervals that grow with the time
+since the last event.
 """
 
 import dataclasses
@@ -32,18 +33,19 @@ if TYPE_CHECKING:
     from vcsched.framework.registry import Registry
 
 PATIENCE = 1000
-"""The most consecutive sessions without a decision while no job runs.
+"""A replay stops after this many consecutive sessions without a decision while no job runs.
 
-Some plugins would ask for another session for ever.
+Without the limit it might never end, because some plugins keep asking for another session.
 """
 STEP_S, STEP = 60.0, 0.1
-"""A step between events lasts `STEP_S` seconds or the fraction `STEP` of the time since the last event, whichever is
-more.
+"""While jobs wait between two events, an extra session runs every `STEP_S` seconds.
+
+That interval grows to the fraction `STEP` of the time since the last event, once this is longer.
 """
 KEPT_S = 60.0
 """How long the pods of an ended job remain before they are deleted."""
 MANY = 50_000
-"""A history with more jobs than this is divided into this many session periods, unless `--period` is given."""
+"""For a workload with more jobs than this, the default session period is its duration divided by this number."""
 
 
 class Moved(NamedTuple):
@@ -57,7 +59,10 @@ class Moved(NamedTuple):
 
 
 class _Job:
-    """The state of one job during a replay. `begun` counts its runs, since it may be evicted and start again."""
+    """The state of one job during a replay.
+
+    `begun` goes up whenever the job starts or loses a pod, which invalidates the end that was scheduled for it before.
+    """
 
     __slots__ = ("arrival", "begun", "limit_at_s", "number", "placed", "unbound", "waiting")
 
@@ -74,10 +79,10 @@ class _Job:
 class Course:
     """One replay of a workload under one configuration.
 
-    These maps are indexed by a job's number:
+    These dicts are indexed by a job's position in `workload.arrivals`:
 
     - `started_s`, `ended_s`: when the job started and ended.
-    - `cut_s`: the run time that the job lost to its queue's time limit.
+    - `cut_s`: by how much the job's run was cut short by its queue's time limit.
     """
 
     def __init__(
@@ -193,10 +198,11 @@ class Course:
         self.scheduler.run_once()
 
     def _is_worth_it(self) -> bool:
-        """Return whether a session is needed: a job waits or has just ended, or the configuration can evict.
+        """Return whether to run a session, which the replay skips if it cannot have any effect.
 
-        After a job has ended, a session learns the job's run time and frees the job's reservation. Evictions depend on
-        the queues' demand in the sessions of the last minutes, so those sessions must run.
+        A session is needed while a job waits. One is also needed after a job has ended, to learn the job's run time and
+        free its reservation. If the configuration can evict, no session is skipped, because evictions depend on the
+        queues' demand as the sessions of the last minutes saw it.
         """
         return self._is_owed or self._waits() or self.scheduler.configuration.may_evict
 
@@ -237,7 +243,7 @@ class Course:
             yield from self._answer([Bind(0, "", "", uid, node) for uid, node in job.arrival.placed])
 
     def _answer(self, decided: list[Bind | Evict]) -> Iterator[Moved]:
-        """Apply a session's binds and evictions at once, as the cluster would, and yield the resulting moves."""
+        """Apply a session's binds and evictions at once, as the cluster would, and yield a `Moved` for each change."""
         began: dict[int, list[Pod]] = {}
         for message in decided:
             if type(message) is Bind:

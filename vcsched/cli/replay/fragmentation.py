@@ -26,7 +26,10 @@ class Fragmentation:
         self._moves.setdefault(node, array("d")).extend((at_s, change))
 
     def free(self, offered: Mapping[str, Moves], times: FloatArray) -> dict[str, FloatArray]:
-        """Return the free amount at these times: on empty nodes, and on partly used ones."""
+        """Return two time series of the free amount at `times`: that on empty nodes, and that on partly used nodes.
+
+        `offered` has the changes of each node's allocatable amount over time.
+        """
         whole, pieces = np.zeros(len(times)), np.zeros(len(times))
         for node, moves in offered.items():
             held = np.array(self._moves.get(node, ())).reshape(-1, 2)
@@ -38,8 +41,9 @@ class Fragmentation:
         return {"on empty nodes": whole, "on partly used nodes": pieces}
 
     def part_in_pieces(self, offered: Mapping[str, Moves], until_s: float) -> float:
-        """Return the fraction of the free resources that was on partly used nodes, summed over the time from 0 to
-        `until_s`.
+        """Return which fraction of all free resources was on partly used nodes, over the time from 0 to `until_s`.
+
+        `offered` has the changes of each node's allocatable amount over time.
         """
         free = pieces = 0.0
         for node, moves in offered.items():
@@ -62,6 +66,6 @@ def steps(until_s: float, *moments: FloatArray) -> tuple[FloatArray, FloatArray]
 
 
 def level(moves: FloatArray, times: FloatArray) -> FloatArray:
-    """Return, for each of `times`, the sum of all changes in `moves` up to that time."""
+    """Return the value of an amount at each of `times`. `moves` has rows of a time and a change, sorted by time."""
     held: FloatArray = np.concatenate([[0.0], np.cumsum(moves[:, 1])])
     return held[np.searchsorted(moves[:, 0], times, "right")]

@@ -26,10 +26,9 @@ HOUR_S = 3600.0
 
 
 def main_resource(workload: Workload) -> str:
-    """Return the resource that the report is about.
+    """Return the resource that a replay's report is about, usually a kind of GPU.
 
-    That is the device that most jobs request, among the devices that nodes offer. If nodes offer no device, the
-    resource is cpu.
+    Of the extended resources that nodes offer, it is the one that most jobs request. If nodes offer none, it is cpu.
     """
     offered = {name for obj in workload.cluster for name in getattr(getattr(obj, "status", None), "allocatable", {})}
     devices: list[str] = sorted(name for name in offered if "/" in name)
@@ -43,7 +42,7 @@ def main_resource(workload: Workload) -> str:
 
 
 class History:
-    """Collects the metrics of one replay. Pass each move to `take`, and call `figures` at the end."""
+    """Collects the metrics of one replay. Pass each event of `Course.run` to `take`, and call `figures` at the end."""
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
@@ -80,18 +79,19 @@ class History:
                 self._lost[moved.job] += abs(size) * ran_s
 
     def interruptions(self, jobs: Sequence[int]) -> int:
-        """Return how often these jobs lost pods to eviction. Pods of one job that go together count once."""
+        """Return how often the jobs with these numbers were hit by evictions.
+
+        Pods of one job that are evicted at the same time count once.
+        """
         return sum(len(self._evicted_s.get(number, ())) for number in jobs)
 
     def work_lost(self, jobs: Sequence[int]) -> float:
-        """Return the work that these jobs lost through evictions, as a fraction of the total work that the jobs
-        need.
-        """
+        """Return the work that the jobs with these numbers lost to evictions, as a fraction of the work they need."""
         needed = sum(self._size[number] * self._workload.arrivals[number].runs_s for number in jobs)
         return sum(self._lost.get(number, 0.0) for number in jobs) / needed if needed else 0.0
 
     def _asked(self, arrival: Arrival) -> float:
-        """Return how much of the main resource a job requests."""
+        """Return how much of the report's resource, such as GPUs, all pods of a job request together."""
         return sum(map(self._of_pod, arrival.pods))
 
     def _of_pod(self, pod: Pod) -> float:
@@ -165,9 +165,7 @@ class History:
         ]
 
     def _offered(self) -> dict[str, list[tuple[float, float]]]:
-        """Return, for each node, the changes in its allocatable amount of the main resource, as pairs of time and
-        change.
-        """
+        """Return how each node's allocatable amount of the report's resource changes, as pairs of time and change."""
         there = {key_of(obj): self._of_node(obj) for obj in self._workload.cluster if type(obj) is Node}
         moves = {name: [(-1.0, amount)] for name, amount in there.items()}
         for change in self._workload.changes:
@@ -200,8 +198,10 @@ class History:
         return found
 
     def _by_size(self, course: Course) -> dict[str, dict[str, float]]:
-        """Return the waiting times of jobs by size (1, 2, 3 to 4, 5 to 8 … of the main resource), and how many never
-        started.
+        """Return the waiting times of jobs, and how many never started, grouped by the jobs' size.
+
+        A job's size is its request of the report's resource, such as GPUs. The groups are 1, 2, 3 to 4, 5 to 8 and so
+        on.
         """
         found: dict[int, list[float]] = defaultdict(list)
         jobs: Counter[int] = Counter()
@@ -256,8 +256,9 @@ class History:
 
 
 def _unit(name: str) -> float:
-    """Return the divisor from a resource's internal amount to the report's unit: GiB for memory, whole CPUs or devices
-    otherwise.
+    """Return the divisor that converts a resource's internal amount to the report's unit.
+
+    The report uses GiB for memory, and otherwise whole CPUs or devices.
     """
     return 2.0**30 if name == resources.MEMORY else 1000.0
 

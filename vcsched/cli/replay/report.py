@@ -103,9 +103,9 @@ def _types(by_type: Mapping[str, Any]) -> str:
 
 
 def never_started_lines(figures: Mapping[str, Any]) -> Iterator[str]:
-    """Yield lines on how many jobs a time limit ended early, and why the largest groups of jobs never started.
+    """Yield the report's lines about jobs that a time limit cut short, and about why jobs never started.
 
-    Figures from earlier releases contain neither, so nothing is yielded for them.
+    Nothing is yielded for `figures` from an earlier release, which lack this data.
     """
     if cut := figures.get("endedByTimeLimit"):
         yield f"the time limits of queues ended {counted(cut, 'job')} early"

@@ -25,9 +25,9 @@ START = datetime(2026, 1, 1, tzinfo=UTC).timestamp()
 """The Unix time at which a replay starts if its source has no dates."""
 NAMESPACE = "replay"
 MOST_PODS = 150_000
-"""The limit on the pods of one job and on the nodes of a trace.
+"""The most pods that one replayed job may have, and also the most nodes in a trace.
 
-It is the number of pods that a Kubernetes cluster supports.
+The value is the number of pods that a Kubernetes cluster supports.
 """
 MOST_PODS_IN_ALL = 5_000_000
 

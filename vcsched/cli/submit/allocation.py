@@ -1,15 +1,21 @@
-"""Computes the pods, tasks and GPUs that Slurm's counts ask for. `tests/cli/slurm` compares them with real Slurm."""
+"""Converts a Slurm script's numbers of nodes, tasks and GPUs into a number of pods and GPUs per pod.
+
+`tests/cli/slurm` compares the results with real Slurm.
+"""
 
 from typing import NamedTuple
 
 
 def _parts(whole: int, size: int) -> int:
-    """Return `whole / size` rounded up, or 0 if `size` is 0, which means that it is not stated."""
+    """Return `whole / size` rounded up, or 0 if `size` is 0, as for a directive that the script lacks."""
     return -(-whole // size) if size else 0
 
 
 class Counts(NamedTuple):
-    """The numbers in the directives of a script; 0 where one is not stated. `tasks` and `gpus` are totals."""
+    """The numbers of nodes, Slurm tasks and GPUs in a script's `#SBATCH` lines, with 0 for any that is not given.
+
+    `tasks` and `gpus` are totals for the whole job.
+    """
 
     least_nodes: int = 0
     most_nodes: int = 0
@@ -25,7 +31,10 @@ class Counts(NamedTuple):
         return self.gpus * self.tasks_per_gpu or self.tasks or _parts(self.gpus, self.gpus_per_task)
 
     def pods(self) -> int:
-        """Return the fewest pods that hold all tasks and GPUs. As in Slurm, --nodes never adds a pod without a task."""
+        """Return the fewest pods that can hold all Slurm tasks and GPUs.
+
+        As in Slurm, the job gets no more pods than it has tasks, even if --nodes asks for more.
+        """
         tasks = self._stated_tasks
         gpus = max(self.gpus, tasks * self.gpus_per_task, _parts(tasks, self.tasks_per_gpu))
         least = min(self.least_nodes, tasks or self.least_nodes)
@@ -38,7 +47,7 @@ class Counts(NamedTuple):
         return max(pods, self._stated_tasks or in_each * pods)
 
     def tasks_of_pod(self, pods: int) -> int:
-        """Return the number of tasks in the first pod. Later ones may have one less."""
+        """Return the number of Slurm tasks in the first of `pods` pods. Later pods may have one task less."""
         return _parts(self.all_tasks(pods), pods)
 
     def gpus_of_pod(self, pods: int) -> int:

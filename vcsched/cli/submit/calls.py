@@ -1,6 +1,6 @@
-"""Finds where a shell script calls the programs of a Slurm cluster, and says which calls cannot work in a pod.
+"""Finds where a shell script calls Slurm's programs, such as `srun`, and says which calls cannot work in a pod.
 
-It reads the text without running it, so it sees neither the values of variables nor other scripts.
+The script is read, not run, so the values of variables and the contents of other scripts are unknown.
 """
 
 import re
@@ -78,10 +78,10 @@ def names(script: Script, program: str) -> bool:
 
 
 def launches(script: Script, pods: int) -> list[loops.Launch]:
-    """Return the calls of `srun` that start one launcher on each node.
+    """Return the `srun` calls by which a script starts one process on each node, as in `srun -w "$node" … &`.
 
-    If the script tests the pod's rank anywhere, calls inside an `if` or `case` are left out. The test may keep some
-    pods from reaching the `srun` call for their own node.
+    If the script tests the pod's rank anywhere, calls inside an `if` or `case` are left out. Such a test could keep a
+    pod from reaching the call for its own node.
     """
     if pods == 1 or not script.is_shell:
         return []
@@ -92,10 +92,10 @@ def launches(script: Script, pods: int) -> list[loops.Launch]:
 
 
 def unsupported(script: Script, pods: int, tasks: int) -> Iterator[tuple[str, bool]]:
-    """Yield a message with file and line for each call of `srun` or `scontrol` that would fail the job.
+    """Yield a message and a flag for each call of `srun` or `scontrol` in a script that would fail the job.
 
-    Each message comes with a flag that is true if the call may never run. That applies to a call inside an `if` or
-    `case`, and to `scontrol requeue` in a `trap`.
+    The message has the file and line. The flag is true if the call may never be reached: inside an `if` or `case`, or
+    as `scontrol requeue` in a script with a `trap`.
     """
     lines, may_overlap = script.code.split("\n"), "--overlap" in script.code
     launched = {each.start for each in launches(script, pods)}
@@ -142,8 +142,9 @@ def _warning(call: Call, pods: int, tasks: int) -> str:
 
 
 def _runs_beside_another(call: Call, lines: list[str]) -> bool:
-    """Return whether an `srun` step may overlap another: it starts in the background, and no `wait` comes before the
-    next loop iteration or the next step.
+    """Return whether an `srun` call may run at the same time as another one in the script.
+
+    That is so if it starts in the background, and the loop repeats or another `srun` follows before any `wait`.
     """
     if not re.match(r"[^;|\"']*(?:\"[^\"]*\"[^;|\"']*)*\s&(\s|$)", call.arguments):
         return False
@@ -170,7 +171,10 @@ def _open_quote(text: str, quote: str) -> str:
 
 
 def _words(arguments: str) -> list[str]:
-    """Return the words up to the end of a command. A substitution becomes a variable, since its value is unknown."""
+    """Split the text after a program's name into its arguments, up to the end of that shell command.
+
+    A substitution such as `$(hostname)` becomes the placeholder `$X`, since its value is unknown.
+    """
     text = re.sub(r"\$\(\(.*?\)\)|\$\([^()]*\)|\$\{[^}]*\}|`[^`]*`", "$X", arguments)
     lexer, words = shlex.shlex(text, posix=True, punctuation_chars=";&|<>)`"), []
     lexer.whitespace_split, lexer.commenters = True, ""

@@ -20,15 +20,15 @@ from vcsched.kube.objects import KINDS, Node, Queue
 from vcsched.kube.workloads.outline import Obj, at
 
 PODS_S = 5.0
-"""How long the estimate waits for the Job's pods to reach the scheduler."""
+"""How long to wait for the scheduler to see a new Job's pods, in order to estimate the Job's start."""
 _BEFORE_PODS = (None, "gang incomplete", "no pods", "suspended")  # the stages of a job whose pods have yet to do so
 
 
 def try_out(job: Obj, wanted: Obj, command: str = "") -> Obj:
-    """Ask the scheduler for a dry run of a Job, and return the plan.
+    """Ask the scheduler what would happen to a Job if it were submitted, and return the answer of `/plan`.
 
-    If the scheduler gives no plan, the key `unchecked` says why. The plan's advice names the options of the subcommand
-    `command`.
+    If the scheduler cannot be asked, the result has the error under the key `unchecked`. `wanted` has the options of
+    the running subcommand. `command` is its name, so that the scheduler's advice can name the right options.
     """
     if wanted["array"]:  # one task decides, and thousands would exceed the limits of a plan
         job = job | {"spec": job["spec"] | {"parallelism": 1}}
@@ -41,9 +41,9 @@ def try_out(job: Obj, wanted: Obj, command: str = "") -> Obj:
 
 
 def with_remedy(never: str, wanted: Obj) -> str:
-    """Return the scheduler's refusal `never`.
+    """Return `never`, the scheduler's reason why a job can never run, with advice added in one case.
 
-    If a Slurm script asks for more GPUs than one node has, append advice: the value of --pods that would spread the
+    If a Slurm script asks for more GPUs than one node has, the advice gives the value of --pods that would spread the
     GPUs over several nodes.
     """
     found = re.search(rf"{re.escape(wanted['gpu_resource'])} \d+; the largest node[^;]*? has (\d+)", never)
@@ -53,9 +53,10 @@ def with_remedy(never: str, wanted: Obj) -> str:
 
 
 def obstacles(cluster: Cluster, wanted: Obj, planned: Obj) -> Iterator[str]:
-    """Yield the reasons why the job can never run.
+    """Yield the reasons why the job with the `submit` options `wanted` can never run.
 
-    Anything that the scheduler has not checked is looked up in the API server with the user's own permissions.
+    `planned` is the result of `try_out`. Claims and Secrets are looked up in the API server with the user's own
+    permissions. So are the queue and the --rack label, if the scheduler could not check the job.
     """
     for plural, kind, names in (
         ("persistentvolumeclaims", "PersistentVolumeClaim", {each.name for each in wanted["volumes"]}),
@@ -81,7 +82,7 @@ def obstacles(cluster: Cluster, wanted: Obj, planned: Obj) -> Iterator[str]:
 
 
 def expected_start(wanted: Obj, planned: Obj) -> str:
-    """Return a sentence about the start of a job that has just been created."""
+    """Return a sentence that says when a newly created job is expected to start. `planned` is from `try_out`."""
     if planned["starts"]:
         return "expected start: " + ("as soon as other pods are evicted" if planned["evicts"] else "now")
     query = {"namespace": wanted["namespace"], "selector": f"{keys.BATCH_JOB_NAME}={wanted['name']}", "start": "own"}
@@ -110,7 +111,7 @@ def _starts_now(row: Obj) -> bool:
 
 @contextmanager
 def if_permitted() -> Iterator[None]:
-    """Skip a check that the user has no right to make."""
+    """Ignore a 403 Forbidden error in the `with` block, to skip a check that the user has no right to make."""
     try:
         yield
     except ApiError as error:

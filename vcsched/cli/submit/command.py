@@ -1,4 +1,4 @@
-"""`vcsched submit`: a gang or an array of tasks in one line."""
+"""`vcsched submit`: creates a gang or an array from a command line or a script, without a manifest."""
 
 from contextlib import suppress
 from typing import Any
@@ -119,7 +119,7 @@ from vcsched.kube.workloads.outline import Obj
     help="Output format; name prints only the job's name, as for --after.",
 )
 def submit(follow: bool, dry_run: bool, output: str, **wanted: Any) -> None:
-    """Start COMMAND in a gang of pods. `torchrun` needs no options in it: they are set in its PET_* variables.
+    """Start COMMAND in a gang of pods. `torchrun` needs no options: the pods have them in PET_* variables.
 
     COMMAND may be a local script with its arguments, or - for a script on standard input. Its #SBATCH lines are read,
     and options win over them.
@@ -145,7 +145,7 @@ def submit(follow: bool, dry_run: bool, output: str, **wanted: Any) -> None:
 
 
 def prepare(wanted: Obj) -> list[Obj]:
-    """Fill in and check the options `wanted`, and return the job's Kubernetes objects.
+    """Complete and check `wanted`, the parsed options of `submit`, and return the job's Kubernetes objects.
 
     `take_script` must have run first. Raises `ClickException`.
     """

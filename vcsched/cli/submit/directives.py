@@ -19,7 +19,7 @@ READ = {
     "ntasks": "--cpu", "ntasks-per-node": "--cpu", "output": "--log-dir", "partition": "--queue", "time": "--time",
     "gpu-bind": "--gpus", "ntasks-per-gpu": "--gpus", "signal": "--signal",
 }  # fmt: skip
-"""The directives that are read, each with the option that does the same on the command line."""
+"""The `#SBATCH` directives that `submit` supports, each with the option of `submit` that has the same effect."""
 _ALIASES = {
     "-a": "array", "-A": "account", "-b": "begin", "-c": "cpus-per-task", "-C": "constraint", "-d": "dependency",
     "-D": "chdir", "-e": "error", "-G": "gpus", "-H": "hold", "-J": "job-name", "-n": "ntasks", "-N": "nodes",
@@ -69,7 +69,7 @@ class CommandForSlurmUsers(click.Command):
 
 
 def read(script: Script) -> tuple[dict[str, Directive], list[str]]:
-    """Return a script's `#SBATCH` directives by their long names, and warnings about ignored ones.
+    """Return a script's `#SBATCH` directives by their long names, and warnings about the directives that are ignored.
 
     As in sbatch, the last of repeated directives wins, and directives after the first command are ignored. Raises
     `WrongUseError`.
@@ -113,10 +113,9 @@ def _long_name(option: str) -> str:
 
 
 def missing(script: Script, variables: Collection[str], pods: int = 1, tasks: int = 1) -> Iterator[str]:
-    """Yield a warning for each Slurm program or variable that a script uses and that is missing or behaves differently
-    in a pod.
+    """Yield warnings about Slurm programs and variables that a script uses, but that are absent or differ in a pod.
 
-    `tasks` is the number of Slurm tasks in all pods together.
+    `variables` has the names that the pod will set. `tasks` is the number of Slurm tasks in all pods together.
     """
     yield from calls.warnings(script, pods, tasks)
     if unset := sorted(used(script).difference(variables, re.findall(r"(\w+)=", script.code))):

@@ -25,10 +25,9 @@ _SHELL_ASSIGNMENT = re.compile(r"(?<![\w$/{-])([A-Za-z_]\w*)=|\b(?:for|read(?:\s
 
 
 def _left_behind(script: Script, sent: Collection[str]) -> list[str]:
-    """Return the environment variables that the script would miss in the pod.
+    """Return the names of the user's local environment variables that a script needs but will not get in the pod.
 
-    Such a variable is set in the caller's environment, is not among those `sent` to the pod, and is used by the script
-    before the script assigns it.
+    A script needs a variable if it reads it before assigning it. `sent` has the names that the pod does get.
     """
     use, assignment = (_PYTHON_USE, _PYTHON_ASSIGNMENT) if script.is_python else (_SHELL_USE, _SHELL_ASSIGNMENT)
     known, read = set(sent), set[str]()
@@ -41,7 +40,7 @@ def _left_behind(script: Script, sent: Collection[str]) -> list[str]:
 def variable_warnings(script: Script | None, container: Obj) -> Iterator[str]:
     """Yield a warning that names the local environment variables that the script reads and the pod will lack.
 
-    It never shows their values.
+    The warning never shows their values.
     """
     if script and (names := _left_behind(script, [each["name"] for each in container["env"]])):
         unless = "the image or a --secret has them" if "envFrom" in container else "the image has them"

@@ -21,11 +21,12 @@ _HOW = "if the image has sh, add --log-dir to get a fence that stops the old cop
 
 
 def decide(wanted: Obj) -> str:
-    """Decide what happens to the job's pods on an unreachable node, and store the decision in `wanted`.
+    """Decide whether a job's pods may be force-deleted on an unreachable node, and whether the job gets a fence.
 
-    - `wanted["fence"]`: for each writable volume, the folders that may hold the fence's record. The fence uses that
-      record to stop an old pod.
-    - `wanted["no_force_delete"]`: set if the job has neither a fence nor `force_delete`.
+    The decision is stored in `wanted`, the options of `submit`:
+
+    - `wanted["fence"]`: for each writable volume, the folders that may hold the fence's record; empty for no fence.
+    - `wanted["no_force_delete"]`: set if the job has neither a fence nor --force-delete.
 
     Return a sentence that tells the user the decision. Return "" if the job has no writable volume or has
     --no-force-delete. Raises `click.UsageError`.
@@ -54,12 +55,11 @@ def decide(wanted: Obj) -> str:
 def _folders(volume: PurePosixPath, wanted: Obj) -> list[str]:
     """Return the folders of a volume in which the pods may keep the fence's record, shallowest first.
 
-    The fence uses that record to stop an old pod on an unreachable node. The candidates are the volume's top folder and
-    every folder on a path that the job mentions. For `/data/runs/a`, they are `/data`, `/data/runs` and `/data/runs/a`.
-    Deeper folders are needed because the top folder may be writable only by root.
+    The volume's top folder may be writable only by root. So the candidates also include every folder on a path that the
+    job mentions: for `/data/runs/a`, they are `/data`, `/data/runs` and `/data/runs/a`.
 
-    Each pod uses the first candidate that is writable. All pods choose the same folder, because the job cannot create a
-    new folder above that one.
+    Each pod uses the first candidate that is writable. A replacement pod makes the same choice as the old pod, because
+    the job can create new folders only below a writable one, and those come later in the list.
     """
     script = wanted["script"].text if wanted["script"] else ""
     texts = (wanted["log_file"], wanted["workdir"], *wanted["command"], *wanted["env"].values(), script)

@@ -1,9 +1,10 @@
 """Packs the local files that are sent with a job.
 
-The files are embedded in the job's pod template, so they are deleted with the job and need no extra permission.
-ConfigMaps are avoided because the permission to create them can be risky. Some tools load labelled ConfigMaps from all
-namespaces, so the permission can reach beyond the user's namespace. The cost is a copy in each pod, so the size limit
-applies to all pods together.
+The files are embedded in the job's pod template, so they are deleted with the job and need no extra permission. Each
+pod then stores a copy, which is why the size limit applies to all pods together.
+
+A ConfigMap would avoid the copies, but the permission to create one can reach beyond the user's namespace: some tools
+load labelled ConfigMaps from all namespaces.
 """
 
 import io
@@ -20,7 +21,7 @@ FOLDER = "/vcsched"
 """The folder of the container that holds the script and the files."""
 MOST_BYTES, MOST_BYTES_IN_ALL = 256 << 10, 16 << 20
 FREE_BYTES = 8 << 10
-"""The size that is allowed for any number of pods."""
+"""The size of script and files that is always allowed, however many pods store a copy."""
 USE_A_VOLUME = "put large files on a PersistentVolumeClaim, and give --volume CLAIM:/data --workdir /data"
 
 
@@ -29,9 +30,7 @@ class _TooLargeError(Exception):
 
 
 class _Bounded(io.BytesIO):
-    """A buffer that raises `_TooLargeError` beyond `MOST_BYTES`, so that packing a folder with a whole data set stops
-    early.
-    """
+    """A buffer that raises `_TooLargeError` beyond `MOST_BYTES`, so that packing a huge folder stops early."""
 
     @override
     def write(self, data: Any) -> int:
@@ -50,9 +49,9 @@ def place_of(name: str) -> Path:
 
 
 def source_of(path: str, names: Sequence[str]) -> Path | None:
-    """Return the local file or folder that --file sends to `path`, if there is one.
+    """Return the local file or folder that --file sends to `path` in the container, or None.
 
-    `path` is a normalized path in the container.
+    `path` must be normalized. `names` has the values of --file.
     """
     for name in names:
         if Path(path).is_relative_to(top := FOLDER / place_of(name)):
@@ -67,7 +66,11 @@ def _is_left_out(name: str) -> bool:
 
 
 def pack(names: Sequence[str], script: str, pods: int) -> bytes:
-    """Return files and folders as a tar.gz, or nothing without names. Raises `WrongUseError`."""
+    """Return the local files and folders in `names` as a tar.gz, or empty bytes if there are none.
+
+    Raises `WrongUseError` if a file cannot be read, or if the archive and the text of `script` together are too large
+    to be stored in each of `pods` pods.
+    """
     most = min(MOST_BYTES, max(FREE_BYTES, MOST_BYTES_IN_ALL // pods))
     try:
         packed = _archive(names) if names else b""

@@ -1,8 +1,10 @@
 """Builds the launcher: a POSIX shell program that prepares a container and then starts the user's command.
 
 The launcher is assembled from the files in `sh/` that the job needs. Each file's code is preceded by assignments of its
-input variables. If the command is told to stop and exits with 0, the launcher's supervisor reports 143 instead. A job
-gets no launcher if its image may lack a shell.
+input variables. A job gets no launcher if its image may lack a shell.
+
+The launcher also supervises the command. If the command exits with 0 after SIGTERM, the launcher exits with 143, so
+that an interrupted pod does not count as completed.
 """
 
 import base64
@@ -29,7 +31,9 @@ RANK = "{rank}"
 """
 RANKS = re.compile(r"\{rank(?::(0[0-9]+))?\}")
 HOME, USER = f"{FOLDER}-home", "vcsched"
-"""The home directory and user name for a user ID that `submit` sets, because the image may have no account for that ID.
+"""The home directory and user name that a container gets when `submit` sets its user ID.
+
+The image may have no account for that ID.
 """
 _ARRAY_ID = "SLURM_ARRAY_JOB_ID"
 _DEFAULT_GRACE_S = 30  # that of Kubernetes
@@ -39,8 +43,9 @@ _WORK = f"{FOLDER}/.work"
 _PYTHON = re.compile(r"python[0-9.]*")
 _PYTHON_TOOLS = ("torchrun", "accelerate", "deepspeed")
 _HAS_PYTHON = re.compile(r"(.*/)?([^/]*venv|[^/]*conda[0-9]*|envs/[^/]+)/bin/?|/usr/bin/?")
-"""Matches the folders in which `python3` lies next to the tools that pip installs. ~/.local/bin and /usr/local/bin do
-not match, because pip also installs tools there for a Python that is elsewhere.
+"""Matches the folders in which a tool such as `torchrun` is sure to have `python3` next to it.
+
+~/.local/bin and /usr/local/bin do not match, because pip also installs tools there for a Python that is elsewhere.
 """
 _FIND_SHELL = """\
 import os, sys
@@ -52,11 +57,11 @@ except OSError:
     if "VCSCHED_JOB" in os.environ:
         os.write(2, ("vcsched: this pod has no fence, since the image has no %s\\n" % shell[0]).encode())
     os.execvp(sys.argv[4], sys.argv[4:])"""
-"""A Python program that stands in for `sh -c` in an image that is only known to have Python.
+"""A Python program that takes the place of `sh -c` in an image that has Python but may have no shell.
 
-It runs a shell if there is one, and otherwise runs the user's command directly. It needs bash if a variable has a name
-such as `api-key`, because other shells drop those. It warns of a missing shell only if `VCSCHED_JOB` is set, which
-marks a job with a fence.
+It runs the launcher in a shell if there is one, and otherwise runs the user's command directly. In the second case it
+prints a warning if the job was meant to have a fence, which `VCSCHED_JOB` shows. If an environment variable has a name
+such as `api-key`, only bash will do, because other shells drop such variables.
 """
 
 POLL_S = 5.0
@@ -64,9 +69,9 @@ POLL_S = 5.0
 PATIENCE = 5
 """The number of polling intervals for which reading the fence's record may hang before the user's program is paused."""
 WAIT_S = 35.0
-"""How long a new pod waits for its predecessor if the predecessor has not recorded its end.
+"""How long a replacement pod waits before it starts the user's program, if the old pod has not recorded its end.
 
-After this time, the predecessor has been killed or paused.
+Within this time, the old pod's fence has killed or paused the old copy of the program.
 """
 LOOKUPS = 60
 """How many times a pod tries to resolve another pod's address, once a second, before it uses the host name instead."""
@@ -89,7 +94,8 @@ def part(name: str, **inputs: str) -> str:
 def command(wanted: Obj) -> list[str]:
     """Return the container's command: the launcher, if the job gets one, followed by the user's command.
 
-    The text of a script is passed as one argument. The `retry` controller searches that argument for `torchrun`.
+    The whole text of a script is one argument. The `retry` controller relies on that to see whether the script uses
+    `torchrun`.
     """
     script = wanted["script"]
     if _needs_shell(wanted):
@@ -111,7 +117,8 @@ def command(wanted: Obj) -> list[str]:
 def shell_for(wanted: Obj) -> list[str]:
     """Return the command that starts a shell in the job's image, or an empty list if the image may have none.
 
-    The command relies only on programs that the job itself needs.
+    The image is not inspected. `sh` is assumed if the job cannot run without the launcher, as with a script or a log
+    file. For other jobs, the shell is reached through the user's own command, such as `bash` or `python`.
     """
     if _needs_shell(wanted):
         return ["sh"]
@@ -153,9 +160,9 @@ def is_fenced(job: Obj) -> bool:
 
 
 def variables(wanted: Obj) -> dict[str, str]:
-    """Return the environment variables that carry data for vcsched itself.
+    """Return the container's environment variables that the launcher and `vcsched logs` read.
 
-    Some variables hold the packed files. Others tell `vcsched logs` the job's task numbers and log file.
+    They hold the packed files, an array's task numbers and the path of the log file.
     """
     found = _packed_files(wanted)
     if wanted["array"] and wanted["array"].is_renumbered:
@@ -166,8 +173,9 @@ def variables(wanted: Obj) -> dict[str, str]:
 
 
 def session(job: Progress, words: tuple[str, ...]) -> tuple[str, ...]:
-    """Wrap `words` for `kubectl exec`, so that they run with the same task numbers and working directory as the
-    container's own command.
+    """Wrap the command `words` for `kubectl exec` into a pod of a job from `submit`.
+
+    The command then has the same task number, Slurm job ID and working directory as the pod's own program.
     """
     has_ids = job.is_submitted and job.variable(_ARRAY_ID) and job.variable("SLURM_JOB_ID")
     lines = [part("job_id")] if has_ids and job.variable("SLURM_NNODES") in ("", "1") else []
@@ -236,9 +244,9 @@ def _with_rank(path: str) -> str:
 
 
 def _stand_ins(wanted: Obj) -> Iterator[str]:
-    """Yield the shell code that gives a Slurm script its node list and stand-ins for `srun` and `scontrol`.
+    """Yield the shell code that gives a Slurm script its node list, and emulations of `srun` and `scontrol`.
 
-    The stand-ins also work when the script calls them through other scripts or programs.
+    The emulations also work when the script calls them through other scripts or programs.
     """
     script, layout, signal = wanted["script"], wanted["layout"], wanted.get("signal")
     yield part("nodes", job=wanted["name"], pods=str(wanted["pods"]), calls_srun="1" * layout.calls_srun)
@@ -267,7 +275,7 @@ def _has_prelude(script: Script) -> bool:
 
 
 def _with_prelude(script: Script) -> str:
-    """Return the text of a Slurm script, changed to source `sh/prelude.sh` first if the script needs the prelude.
+    """Return the text of a Slurm script, changed to source `sh/prelude.sh` first if it uses `srun` or `scontrol`.
 
     Line numbers stay the same.
     """

@@ -1,8 +1,9 @@
-"""Finds the loops of a Slurm script that start one launcher on each node: `srun -w "$node" … &`, then `wait`.
+"""Finds the loops by which a Slurm script starts one process on each node: `srun -w "$node" … &`, then `wait`.
 
-Each pod runs the `srun` call for its own node and skips the other calls. This is correct only if the calls run in
-parallel. At run time, `srun` cannot tell whether it was started in the background. So `submit` marks these calls in the
-script, and the `srun` stand-in refuses unmarked calls.
+Every pod runs the whole script. In such a loop, each pod runs the `srun` call for its own node and skips the other
+calls. That is correct only if the calls were meant to run in parallel, but the pod's emulation of `srun` cannot tell
+whether it was started in the background. So `submit` marks these calls in the script, and the emulation refuses a call
+for a single node that has no mark.
 """
 
 import re
@@ -18,8 +19,11 @@ _WAIT = re.compile(r"(?:^|[;&|({]|\b(?:do|then|else|if|time)\s)[\s!]*(wait)\b(\s
 
 
 class Launch(NamedTuple):
-    """A background call of `srun` in a script, as three offsets in the script's text: after `srun`, after its `&`, and
-    at the following `wait`.
+    """The position of a background call of `srun` in a script's text.
+
+    - `start`: the offset after the word `srun`.
+    - `end`: the offset after the call's `&`.
+    - `wait`: the offset of the next `wait`.
     """
 
     start: int
@@ -45,10 +49,12 @@ def launches(script: Script, starts: Iterable[int]) -> list[Launch]:
 
 
 def with_marks(script: Script, found: list[Launch]) -> Script:
-    """Return the script with a mark on each `srun` call in `found`. The mark is the line number of the call's `wait`.
+    """Return the script with each `srun` call in `found` marked as one of a set of parallel calls.
 
-    A command is also inserted after each `&`. That command records that the shell has passed the call, because the
-    shell may exit before `srun` has started. `sh/stand_ins_end.sh` checks the record.
+    The mark is the option `--vcsched-loop`, whose value is the line number of the `wait` that ends the set.
+
+    A command that creates a file is also inserted after each `&`. The file tells `sh/stand_ins_end.sh` that the script
+    has reached the call, even if the script exits before the background `srun` has started.
     """
     text, marks = script.text, list[tuple[int, str]]()
     for start, end, wait in found:

@@ -26,7 +26,8 @@ def objects(wanted: Obj) -> list[Obj]:
 def interactive_job(wanted: Obj) -> Obj:
     """Return the Job for `vcsched shell`.
 
-    The Job does not restart after an eviction, and is removed even if the user's client has gone away.
+    The Job does not restart after an eviction. It has a TTL, so that it is removed even if the `vcsched` command is
+    killed before it can delete the Job.
     """
     job = _job(wanted)
     del job["spec"]["podFailurePolicy"], job["spec"]["backoffLimitPerIndex"], job["spec"]["maxFailedIndexes"]
@@ -39,8 +40,6 @@ def interactive_job(wanted: Obj) -> Obj:
 
 def run_as(pod: Obj, user: int, group: int) -> None:
     """Make a pod's container run as a non-root user, with a security context that Pod Security `restricted` admits.
-
-    Most images would run as root.
 
     The container also gets a home directory and a user name, unless it already sets them. Without those, programs write
     their caches to `/`, and Python's `getpass.getuser` fails.
@@ -64,10 +63,10 @@ def run_as(pod: Obj, user: int, group: int) -> None:
 
 
 def _job(wanted: Obj) -> Obj:
-    """Build the Indexed Job for the options `wanted`.
+    """Build the Indexed Job for `wanted`, the options of `submit`.
 
-    The gang is declared in annotations of the pod template, so that it applies regardless of the scheduler's
-    --gangs-from.
+    The gang is declared in annotations of the pod template. The pods thus form a gang even if the scheduler's
+    --gangs-from derives no gangs from Jobs.
     """
     name, pods, time_s = wanted["name"], wanted["pods"], wanted["time_s"]
     annotations = {
@@ -138,20 +137,19 @@ def _job(wanted: Obj) -> Obj:
 
 
 def _short_names(wanted: Obj) -> Obj:
-    """Return the `dnsConfig` that lets the pods of a Slurm script reach each other by short host name, as Slurm's nodes
-    do.
+    """Return the `dnsConfig` that lets a Slurm script's pods reach each other by short host name, as under Slurm.
 
-    It is empty for other jobs.
+    Return an empty dict for other jobs.
     """
     has_peers = wanted.get("layout") and wanted["pods"] > 1
     return {"searches": [f"{wanted['name']}.{wanted['namespace']}.svc.cluster.local"]} if has_peers else {}
 
 
 def _tolerations(wanted: Obj) -> list[Obj]:
-    """Return the pod's tolerations: one for GPU nodes, and one of 60 seconds for an unreachable node.
+    """Return the pod's tolerations: one for the taint of GPU nodes, and one of 60 seconds for an unreachable node.
 
-    The second shortens Kubernetes' default of five minutes, because a pod is not force-deleted while it tolerates the
-    outage.
+    A pod is not force-deleted and replaced while it tolerates its node's outage. The second toleration cuts that wait
+    from Kubernetes' default of five minutes.
     """
     gpus = {"key": wanted["gpu_resource"], "operator": "Exists", "effect": "NoSchedule"}
     outage = {"key": keys.TAINT_UNREACHABLE, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 60}
@@ -178,8 +176,7 @@ def _volumes(wanted: Obj) -> tuple[list[Obj], list[Obj]]:
 
 
 def _environment(wanted: Obj) -> list[Obj]:
-    """Return the container's environment variables: the rendezvous settings, the launcher's variables and the user's
-    own.
+    """Return the container's environment variables: rendezvous settings, the launcher's variables and the user's.
 
     torchrun reads the default of each option --x from PET_X. MASTER_ADDR, MASTER_PORT and NODE_RANK are for programs
     that do not use torchrun.

@@ -14,9 +14,9 @@ _AS_ROOT = {"OMPI_ALLOW_RUN_AS_ROOT": "1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1"
 def mpi_variables(pods: int, tasks: int) -> dict[str, str]:
     """Return the environment variables that configure `mpirun` in a pod.
 
-    In a single pod, they make `mpirun` start one local rank for each task, without Slurm. With several pods, `mpirun`
-    still asks `srun` for the other nodes, which fails the job. That is intended: otherwise each pod would silently
-    repeat the whole run.
+    In a job of one pod, they make `mpirun` ignore Slurm and start one local rank for each Slurm task. In a job of
+    several pods, `mpirun` is left to call `srun` for the other nodes, which fails the job. That is intended: if
+    `mpirun` ran locally, each pod would silently repeat the whole computation.
     """
     if pods > 1:
         return dict(_AS_ROOT)
@@ -24,6 +24,6 @@ def mpi_variables(pods: int, tasks: int) -> dict[str, str]:
 
 
 def mpi_advice(ranks: int | str, pods: int) -> str:
-    """Return how a job of that many pods can start MPI ranks."""
+    """Return advice for the user on how to start `ranks` MPI ranks, in a job that has `pods` pods."""
     on_one_node = f" with `#SBATCH --nodes=1 --ntasks={ranks}`, or use an MPIJob (`vcsched examples mpi`)"
     return f"write `mpirun -np {ranks}`{on_one_node * (pods > 1)}"

@@ -203,7 +203,7 @@ POD = together(
 
 
 def gpu_types(asked: str, wanted: Obj) -> tuple[set[str], set[str]]:
-    """Return the cluster's GPU types that the name `asked` may mean, and all of the cluster's types.
+    """Return two sets: the cluster's GPU types that the short name `asked` may mean, and all of the cluster's types.
 
     For example, a100 may mean NVIDIA-A100-SXM4-80GB. Both sets are empty if the scheduler does not answer.
     """
@@ -231,7 +231,10 @@ def expand_gpu_type(wanted: Obj) -> None:
 
 
 def complete(wanted: Obj) -> None:
-    """Fill in the defaults of the options, and check those that depend on each other. Raises `click.UsageError`."""
+    """Fill in the defaults in `wanted`, the options of `submit`, and check the options that depend on each other.
+
+    Raises `click.UsageError`.
+    """
     wanted["namespace"] = checked_name(wanted["namespace"] or default_namespace(), "namespace")
     script = wanted["script"]
     wanted["name"] = wanted["name"] or name_after(
@@ -260,7 +263,10 @@ def complete(wanted: Obj) -> None:
 
 
 def _complete_launch(wanted: Obj) -> None:
-    """Check and prepare what the `launcher` does."""
+    """Check the options that the container's launcher script implements, such as --file and --log-dir.
+
+    Also store the working directory, the log file's path and the packed files in `wanted`.
+    """
     script, is_renumbered = wanted["script"], wanted["array"] and wanted["array"].is_renumbered
     wrapping = {"--file": wanted["files"], "--log-dir": wanted["log_dir"], "this --array": is_renumbered}
     wrapping["--signal"] = wanted.get("signal")
@@ -285,7 +291,10 @@ def is_on_volume(path: str, wanted: Obj) -> bool:
 
 
 def dependencies(_: click.Context, __: click.Parameter, values: tuple[str, ...]) -> str:
-    """Return the annotation for the values of --after. A job may be written as `submit` prints it."""
+    """Convert the values of --after to the value of the annotation `vcsched.io/after`.
+
+    A value may be the output of an earlier `submit`, such as "job.batch/train created".
+    """
     if not all(map(str.strip, values)):  # as from an unset variable; the job must not start at once
         raise click.BadParameter("it is empty; name a job")
     text = re.sub(r"job\.batch/([^\s,]*)(?: created\b)?", r"job/\1", ",".join(values))

@@ -1,7 +1,7 @@
 """Warns about local files that a job's command or script refers to, but that the container will not have at that path.
 
-Shell code is split into words without being run. So variables are not checked, and neither is anything after a change
-of directory.
+Shell code is only split into words, not run. A path in a variable is therefore not checked, nor is any path after a
+`cd`.
 """
 
 import os
@@ -20,9 +20,9 @@ _LEAVES = re.compile(r"""(?:^|[\s;&|(])(?:cd|pushd)\s+(?!\s|["']?\$\{?SLURM_SUBM
 
 
 def path_warnings(wanted: Obj) -> Iterator[str]:
-    """Yield at most one warning for each path in the job's command and script.
+    """Yield a warning for each local file that a job's command or script names, but the container will not find.
 
-    `options.complete` must have run on `wanted`.
+    `wanted` has the options of `submit`, after `options.complete`.
     """
     script, texts = wanted["script"], list(wanted["command"])
     if script and not script.is_python:
@@ -79,9 +79,9 @@ def _absolute_warning(word: str, sent: Sequence[str]) -> Iterator[str]:
 
 
 def _places(word: str, sent: Sequence[str]) -> list[str]:
-    """Return the paths at which the container has the local path `word`.
+    """Return the paths in the container to which --file sends the local path `word`.
 
-    There is one for each file or folder in `sent` that contains `word`.
+    `sent` has the values of --file. There is one path for each value that is `word` itself or a folder above it.
     """
     return [
         _joined(files.FOLDER, str(files.place_of(name)), os.path.relpath(word, name))

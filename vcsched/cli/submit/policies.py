@@ -1,8 +1,8 @@
 """Adapts a Job to the Pod Security level, the LimitRanges and the ResourceQuotas of its namespace.
 
-These policies refuse pods rather than Jobs, and a user may lack the permission to create a pod, even in a dry run. So
-this module evaluates the policies itself, as far as the user may read them. `refusal_of_pods` catches the remaining
-refusals after the Job is created.
+The API server enforces these on pods, so it accepts a Job whose pods it will refuse. A dry run with a pod would show
+that, but the user may not be allowed to create pods. This module therefore evaluates the rules itself, as far as the
+user may read them. `refusal_of_pods` catches the remaining refusals after the Job is created.
 """
 
 from collections.abc import Iterator
@@ -98,10 +98,10 @@ def _spec(ranges: list[Obj], pod: Obj) -> PodSpec:
 
 
 def _add_limit(resources: Obj, name: str, ranges: list[Obj], quotas: dict[str, ResourceQuota], is_update: bool) -> str:
-    """Set a container's limit for the resource `name` equal to the container's request, if the namespace would
-    otherwise refuse the pods.
+    """Give a container a limit on the resource `name`, if a LimitRange or ResourceQuota would otherwise refuse it.
 
-    If there is no request to copy, return a message that says which option the user must give. Otherwise return "".
+    The limit is set equal to the request, in the container's `resources`. If there is no request to copy, return a
+    message that says which option the user must give. Otherwise return "".
     """
     if name in mapping(resources, "limits"):
         return ""

@@ -41,7 +41,7 @@ def with_fixed_ports(script: Script) -> tuple[Script, list[str]]:
 
 
 def _is_one_word(value: str) -> bool:
-    """Return whether all brackets are closed, and no further command or assignment follows them."""
+    """Return whether a shell assignment's `value` is a single command substitution, with nothing after it."""
     count = 1
     while count:
         value, count = re.subn(r"\([^()]*\)|`[^`]*`", "", value)

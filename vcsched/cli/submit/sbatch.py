@@ -31,9 +31,9 @@ _LONG_LIST = re.compile(r"^(#SBATCH.*?[ =\[])[-0-9,:]{200,}", re.MULTILINE)
 
 
 def apply_directives(wanted: Obj) -> None:
-    """Fill in the options that the command line does not give from the script's `#SBATCH` lines.
+    """Take options of `submit` from the script's `#SBATCH` lines, unless the command line gives them.
 
-    Raises `WrongUseError`.
+    The options are stored in `wanted`. Raises `WrongUseError`.
     """
     if (script := wanted["script"]) is None:
         return
@@ -54,9 +54,10 @@ def apply_directives(wanted: Obj) -> None:
 
 
 def _check_steps(wanted: Obj) -> list[str]:
-    """Adapt a Slurm script to the fact that every pod runs the whole script, and return warnings.
+    """Adapt a Slurm script to being run by every pod instead of on one node, and return warnings for the user.
 
-    Raises `WrongUseError` if the script is certain to fail.
+    Random ports and timestamps are replaced by fixed ones, so that all pods agree. The calls of `srun` and `scontrol`
+    are checked. Raises `WrongUseError` if the script is certain to fail.
     """
     script, layout, warnings = wanted["script"], wanted["layout"], list[str]()
     if wanted["pods"] > 1 and script.is_shell and layout.calls_srun:
@@ -125,10 +126,10 @@ class _Translation:
         return self._ctx.get_parameter_source(option) is ParameterSource.DEFAULT
 
     def _set(self, option: str, translate: Callable[[str], object], *names: str) -> None:
-        """Set `option` from a directive, unless the command line gives the option.
+        """Set an option of `submit` from an `#SBATCH` directive, unless the command line gives the option.
 
-        The first of the directives `names` that the script has is passed to `translate`. The result is validated as on
-        the command line.
+        `names` lists the directives that can supply the option. `translate` is called with the first name that the
+        script uses, and its result is validated like a value on the command line.
         """
         name = next((each for each in names if each in self._found), "")
         if not name or not self._is_open(option):
@@ -236,7 +237,10 @@ class _Translation:
         return pods
 
     def _gpus_in(self, name: str) -> tuple[str, int]:
-        """Return the type and the count of `[TYPE:]COUNT`, or for --gres of `gpu[:TYPE][:COUNT]`."""
+        """Return the GPU type and count in the directive `name`, or ("", 0) if the script lacks it.
+
+        The value has the form `[TYPE:]COUNT`, or for --gres `gpu[:TYPE][:COUNT]`.
+        """
         parts = self._value(name).split(",") if name in self._found else ["0"]
         if name == "gres":
             parts = [each[4:] or "1" for each in parts if each.split(":")[0] == "gpu"] or ["0"]
@@ -254,10 +258,9 @@ class _Translation:
         return count
 
     def _warn_of_no_gpus(self) -> None:
-        """Warn if the script asks for GPU nodes without giving a number of GPUs.
+        """Warn if the script asks for a GPU partition or constraint without giving a number of GPUs.
 
-        Some Slurm clusters give a job all GPUs of its nodes. Here the job gets no GPU, which is right only if it needs
-        just the nodes' CPUs.
+        Some Slurm clusters then give the job all GPUs of its nodes, but vcsched gives it none.
         """
         is_stated = "gpu" in self._value("gres") or any(each.startswith("gpus") for each in self._found)
         if is_stated or self._wanted["gpus"] or not self._is_open("gpus"):
@@ -320,7 +323,10 @@ class _Translation:
         return f"-{launcher.RANK}".join(posixpath.splitext(path)) if is_shared else path
 
     def _symbol(self, found: re.Match[str]) -> str:
-        """Return what a symbol such as %3a stands for. Slurm pads numbers with zeros, to at most 10 digits."""
+        """Return the replacement for a placeholder in Slurm's --output pattern, such as `%j` or `%3a`.
+
+        As in Slurm, a width pads the number with zeros, to at most 10 digits.
+        """
         width = min(int(found[1] or 0), 10)
         symbols = {"%": "%", "x": self._title.replace("/", "-"), "N": launcher.RANK}
         symbols |= dict.fromkeys("jJA", self._id.zfill(width))

@@ -32,8 +32,9 @@ class Script(NamedTuple):
     """A local script that is sent with a job.
 
     - `path`: the script's path in the container, relative to `files.FOLDER`.
-    - `word`: the word of the command that named the script. It is set only if the word could also name a program in the
-      container. If such a program exists, the program runs instead of the script.
+    - `interpreter`: the command that runs the script. It is empty if the script's `#!` line decides.
+    - `word`: the script's name as the user typed it, such as `train.sh`, if that could also mean a program in the
+      image; otherwise "". If the image has such a program, it runs instead of the script.
     """
 
     path: str
@@ -63,7 +64,10 @@ class Script(NamedTuple):
 
 
 def take_script(wanted: Obj) -> Script | None:
-    """Return the script, if there is one, and leave only its arguments in the command. Raises `WrongUseError`."""
+    """Read the local script that the options of `submit` name, or return None if there is none.
+
+    The script's name is removed from `wanted["command"]`, which then has only its arguments. Raises `WrongUseError`.
+    """
     words = wanted["command"]
     if wanted["script"]:
         return _read(wanted["script"])
@@ -87,9 +91,9 @@ def take_script(wanted: Obj) -> Script | None:
 
 
 def warn_of_late_options(arguments: tuple[str, ...]) -> None:
-    """Warn about script arguments that look like misplaced long options of the vcsched command.
+    """Warn if a script's `arguments` include an option of `submit`, as in `vcsched submit train.sh --gpus 8`.
 
-    There is no warning if the same option was also given to the vcsched command itself.
+    There is no warning if the same option was also given before the script.
     """
     ctx, words = click.get_current_context(), {each.partition("=")[0] for each in arguments if each.startswith("--")}
     for each in ctx.command.params:
@@ -99,8 +103,9 @@ def warn_of_late_options(arguments: tuple[str, ...]) -> None:
 
 
 def _is_absent(word: str, sent: tuple[str, ...]) -> bool:
-    """Return whether a command word looks like the path of a local file, but the file neither exists locally nor is
-    sent with --file.
+    """Return whether the first word of a command looks like a local file that does not exist.
+
+    A path that starts with a file or folder from --file (`sent`) does not count as absent.
     """
     path = PurePosixPath(word)
     if path.is_absolute() or not ("/" in word or path.suffix in _SUFFIXES) or os.path.lexists(word):
@@ -109,8 +114,9 @@ def _is_absent(word: str, sent: tuple[str, ...]) -> bool:
 
 
 def _sent_with_directives(wanted: Obj) -> Script | None:
-    """Return the script in a command such as `bash train.sh` or `python train.py`, provided that the script is sent
-    with --file and has `#SBATCH` lines.
+    """Return the script that a command such as `bash train.sh` or `python train.py` runs, if it is a Slurm script.
+
+    The script must be sent with --file and have `#SBATCH` lines. Otherwise return None.
     """
     words = wanted["command"]
     at = next((at for at, word in enumerate(words) if at and not word.startswith("-")), 0)
@@ -141,10 +147,9 @@ def is_script(path: Path) -> bool:
 
 
 def _input_is_script() -> bool:
-    """Return whether standard input is a file that starts with `#!`. Warn if standard input is any other file or a
-    pipe.
+    """Return whether standard input is a file that starts with `#!`. Warn if it is another file or a pipe.
 
-    The input is not consumed, because a shell loop around `submit` may be reading its own list from there.
+    The input is not consumed, because a `while read` loop around `submit` may be reading from it.
     """
     if sys.stdin is None or sys.stdin.isatty():
         return False

@@ -1,4 +1,4 @@
-"""Makes all pods of a Slurm script use the same timestamp in names: the time of submission.
+"""Makes all pods of a Slurm script use the same timestamp in file names: the time of submission.
 
 Under Slurm, `OUT=runs/$(date +%H%M%S)` runs once. Here each pod would read its own clock and write to a different
 folder.
@@ -23,11 +23,10 @@ _FUNCTION = re.compile(
 
 
 def with_fixed_stamps(script: Script) -> tuple[Script, list[str]]:
-    """Replace the current time by the submission time in each `date` call that builds a name, such as `runs/$(date
-    +%H%M%S)`.
+    """Pin each `date` call that builds a name, such as `runs/$(date +%H%M%S)`, to the time of submission.
 
-    Return the changed script, and a warning for each such call that cannot be changed. The pod still formats the time,
-    in the pod's own time zone. GNU and BusyBox both accept `-d @SECONDS`.
+    Return the changed script, and a warning for each such call that cannot be changed. The calls get the option `-d
+    @SECONDS`, which both GNU and BusyBox accept, so the pod still formats the time in its own time zone.
     """
     code, option = script.aligned_code, f" -d @{int(time.time())}"
     functions = [range(*each.span()) for each in _FUNCTION.finditer(code)]
@@ -62,10 +61,12 @@ def with_fixed_stamps(script: Script) -> tuple[Script, list[str]]:
 
 
 def _makes_a_name(code: str, statement: str, variable: str, arguments: str) -> bool:
-    """Return whether a `date` call reads the clock to build a name (a variable or part of a word), rather than for a
-    timer or a message.
+    """Return whether a `date` call in a script builds a name, as of a folder, rather than a timer or a message.
 
-    `statement` is the text of the enclosing command up to the call.
+    - `code`: the whole script, without comments.
+    - `statement`: the text of the enclosing shell command, up to the call.
+    - `variable`: the variable that this command assigns, or "".
+    - `arguments`: the arguments of `date`.
     """
     own_time = _OWN_TIME.search(arguments)
     if not _FORMAT.search(arguments) or (own_time and re.search(r"[$@]|-u?r\b|--ref", own_time[0])):

@@ -1,6 +1,6 @@
-"""Defines which arguments the pod's stand-ins for `srun` and `scontrol` accept.
+"""Defines the arguments that the emulated `srun` and `scontrol` accept in the pods of a Slurm script.
 
-The stand-ins and the checks of `submit` both use these definitions.
+The emulations in `sh/` and the checks of `submit` both use these definitions.
 """
 
 import re
@@ -39,17 +39,17 @@ TASK_VARIABLES = frozenset(
 )  # fmt: skip
 """The environment variables that are set only in tasks that `srun` starts."""
 NODE_VARIABLES = frozenset(("SLURM_JOB_NODELIST", "SLURM_NODELIST", "SLURM_NODEID"))
-"""The environment variables that the launcher sets at run time, because they differ between the pods of a job or an
-array.
-"""
+"""The Slurm variables that the launcher sets inside the pod, because they differ from pod to pod."""
 _OPTION = re.compile(r"(--[^=]+|-[^-])=?(.*)", re.DOTALL)
 
 
 class Layout(NamedTuple):
-    """How an `srun` without options distributes Slurm's tasks.
+    """How an `srun` without options distributes a job's Slurm tasks over its pods and GPUs.
 
-    `tasks` is the total in all pods. If `gpus_per_task` is not 0, the tasks are divided into groups of `tasks_per_gpu`.
-    Each group sees only its own `gpus_per_task` GPUs.
+    - `tasks`: the number of Slurm tasks in all pods together.
+    - `gpus_per_task`, `tasks_per_gpu`: each group of `tasks_per_gpu` tasks sees only its own `gpus_per_task` GPUs. If
+      `gpus_per_task` is 0, every task sees all GPUs of its pod.
+    - `calls_srun`: whether the script mentions `srun`.
     """
 
     tasks: int
@@ -66,11 +66,10 @@ def names_a_node(words: Sequence[str]) -> bool:
 
 
 def flaw_of_srun(words: Sequence[str], pods: int, tasks: int, *, is_launch: bool = False) -> str:
-    """Return why the pod's `srun` stand-in would refuse these arguments.
+    """Return why the emulation of `srun` in a pod would refuse the arguments `words`.
 
-    Return "" if it would accept them, or if that depends on a shell variable.
-
-    `is_launch` means that the call is part of a loop that starts one step on each node.
+    Return "" if it would accept them, or if that depends on a shell variable. `is_launch` means that the call is part
+    of a loop that starts one process on each node.
     """
     if ":" in words:  # Slurm splits the line there, also among the program's arguments
         return "`srun … : …`, a heterogeneous step, is not supported; start one program that tests $SLURM_PROCID"
@@ -95,7 +94,7 @@ def flaw_of_srun(words: Sequence[str], pods: int, tasks: int, *, is_launch: bool
 
 
 def flaw_of_scontrol(words: Sequence[str]) -> str:
-    """Return why the pod's `scontrol` stand-in would refuse these arguments.
+    """Return why the emulation of `scontrol` in a pod would refuse the arguments `words`.
 
     Return "" if it would accept them, or if that depends on a shell variable.
     """

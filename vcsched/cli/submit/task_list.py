@@ -10,7 +10,10 @@ _MOST_BYTES, _MOST_BYTES_IN_ALL = 100_000, 64 << 20  # Linux limits a variable t
 
 
 def shortened(listed: str, numbers: list[int]) -> str:
-    """Return the list, with ranges if those make it shorter. Raises `click.BadParameter` if it stays too long."""
+    """Return the --array list `listed`, rewritten with ranges such as `1-9:2` if that gives fewer entries.
+
+    `numbers` has the task numbers in the list. Raises `click.BadParameter` if the result is too long for a pod.
+    """
     shortest = min(listed, ",".join(_spans(numbers)), key=lambda each: each.count(","))
     if len(shortest) > (most := min(_MOST_BYTES, max(FREE_BYTES, _MOST_BYTES_IN_ALL // len(numbers)))):
         raise click.BadParameter(

@@ -1,1 +1,1 @@
-"""The notations that commands read and print."""
+"""Text helpers that several commands share: tables, durations, warnings, redaction, and reading the user's files."""

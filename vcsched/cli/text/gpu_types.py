@@ -7,7 +7,7 @@ from difflib import get_close_matches
 def type_advice(wrong: str, types: Collection[str]) -> str:
     """Return advice for the unknown GPU type `wrong`: "did you mean …?", or else a list of all types.
 
-    Substring matches are preferred to similar spellings, because A100 is spelled like H100.
+    Types that contain `wrong` are preferred to similar spellings, so that A100 suggests NVIDIA-A100 and not H100.
     """
     close = [each for each in sorted(types) if wrong and wrong.lower() in each.lower()]
     if close := close or get_close_matches(wrong, types, 1, 0.8):

@@ -1,4 +1,4 @@
-"""The warnings and progress lines of a command. They go to stderr, unless `vcsched.client` takes them."""
+"""A command's warnings and progress lines. They go to stderr, or to a logger when `vcsched.client` runs the code."""
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -12,7 +12,7 @@ _receiver: ContextVar[Callable[[str], None] | None] = ContextVar("receiver", def
 
 
 def say(message: str) -> None:
-    """Print a line on stderr, apart from the command's result."""
+    """Print a warning or a progress line on stderr, so that stdout has only the command's result."""
     if (receive := _receiver.get()) is not None:
         receive(printable(message))
     else:

@@ -1,4 +1,4 @@
-"""How `queues` and `explain` write the settings that are in force in a queue."""
+"""How `queues` and `explain` print a queue's caps on users, time limits and idle times."""
 
 from typing import Any
 
@@ -7,7 +7,7 @@ from vcsched.model import queue_times
 
 _CAPS = keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER
 ORDER = [key.rpartition("/")[2] for key in (*_CAPS, *queue_times.KEYS)]
-"""The names of the settings in the order of their columns. A newer scheduler may know more."""
+"""The names of a queue's settings, in the order of their table columns. A newer scheduler may report others too."""
 
 
 def value_in(queue: str, setting: dict[str, Any]) -> str:

@@ -15,9 +15,9 @@ _QUERY_IN_URL = re.compile(rb"(://[^\s\"?]*\?)[^\s\"\\]+")
 
 
 def secrets_in(configuration: bytes) -> Iterator[bytes]:
-    """Yield the secret values in a YAML text, line by line.
+    """Yield each line of the values that a YAML text has under keys such as `password` or `token`.
 
-    A log may repeat such a line without the key that marks it as secret.
+    Pass these to `redacted`, since a log may repeat such a value without its key.
     """
     is_secret = False
     try:
@@ -33,8 +33,10 @@ def secrets_in(configuration: bytes) -> Iterator[bytes]:
 
 
 def redacted(text: bytes, secrets: Collection[bytes] = ()) -> bytes:
-    """Return `text` with sensitive parts replaced by `MARK`: the given `secrets`, the values of keys and flags with
-    names like `password`, and the user info and query of URLs.
+    """Return `text` with its sensitive parts replaced by `MARK`.
+
+    These are the given `secrets`, the values of keys and flags with names like `password`, and the user info and query
+    of URLs.
     """
     for secret in sorted((each for each in secrets if len(each) >= _SHORTEST), key=len, reverse=True):
         text = text.replace(secret, MARK)

@@ -22,8 +22,9 @@ SOURCES = tuple(_MUTABLE)
 
 
 class TimeChange(NamedTuple):
-    """The value of --time: a new time limit, or with a `sign` (+ or -) a change to the current limit, as in `scontrol
-    update`.
+    """The value of `update --time`: a new time limit, or a change to the current one.
+
+    `sign` is "" for a new limit, and "+" or "-" for a change, as in Slurm's `scontrol update`.
     """
 
     sign: str
@@ -52,7 +53,10 @@ def time_change(_: click.Context, __: click.Parameter, text: str) -> TimeChange 
 
 
 def changed(found: Found, old: Obj, given: Obj) -> Obj:
-    """Return a manifest with the options applied. Raises `click.ClickException`."""
+    """Return a copy of the job manifest `old` with the queue, priority and time limit in the options `given`.
+
+    Raises `click.ClickException` if the job cannot take the change.
+    """
     new = copy.deepcopy(old)
     if found.source is JOB:
         _change_job(new, given, mapping(found.obj, "status"))

@@ -1,4 +1,4 @@
-"""Checks a change as `submit` would, and then patches the job or replaces it."""
+"""The command `vcsched update`: checks a change as `submit` would, and then patches the job or replaces it."""
 
 from functools import partial
 from typing import Any
@@ -67,9 +67,9 @@ def _update(given: Obj, cluster: Cluster, found: Found, dry_run: dict[str, str])
 
 
 def _waiting(cluster: Cluster, found: Found) -> Progress:
-    """Fetch the job's current state.
+    """Fetch and return a job's current state.
 
-    Raises `click.ClickException` unless the job is still waiting and is of a kind that `update` supports.
+    Raises `click.ClickException` if the job has started or ended, or if `update` does not support its kind.
     """
     if (owner := controller_of(found.obj)) and owner[0] not in ("cronjob", "jobflow"):
         raise click.ClickException(f"it is a part of {'/'.join(owner)}; change that")
@@ -91,10 +91,11 @@ def _waiting(cluster: Cluster, found: Found) -> Progress:
 
 
 def _check(cluster: Cluster, job: Progress, old: Obj, new: Obj, given: Obj, *, is_replaced: bool) -> None:
-    """Validate the changed job with the scheduler and the API server, as a dry run under an unused name.
+    """Check that a job could still run with the manifest `new` instead of `old`, and raise an error if not.
 
-    Raises an error if either of them refuses the job. A problem that existed before the change gives only a warning.
-    The exception is a problem that would leave a replacement job without pods.
+    The scheduler and the API server check a dry run of the job under an unused name. A problem that the job already had
+    gives only a warning. The exception is a job that is to be recreated (`is_replaced`) and would then get no pods, as
+    when its PriorityClass is gone.
     """
     refusals = []
     if job.is_submitted and is_replaced:
@@ -122,10 +123,10 @@ def _check(cluster: Cluster, job: Progress, old: Obj, new: Obj, given: Obj, *, i
 
 
 def _runnable(job: Progress, trial: Obj) -> Obj:
-    """Return a version of the manifest `trial` that yields pods in a dry run, because the scheduler checks the pods'
-    requests and priority class.
+    """Return a version of the job manifest `trial` from which the scheduler's dry run can derive pods.
 
-    A Job is unsuspended, and a PodGroup gets copies of its pods.
+    Without pods, the scheduler could not check requests and priority class. So a Job is unsuspended, and a PodGroup is
+    put in a List with copies of its pods.
     """
     if job.found.source is JOB:
         return trial | {"spec": trial["spec"] | {"suspend": False}}

@@ -26,9 +26,9 @@ _GENERATED_LABELS = ("controller-uid", "job-name", keys.BATCH_CONTROLLER_UID, ke
 
 
 def check_replaceable(job: Progress, *, is_allowed: bool) -> None:
-    """Raise `click.ClickException` if replacing the job could lose something.
+    """Raise `click.ClickException` if deleting and recreating a job could lose something, such as finished work.
 
-    A job that `submit` did not create is also refused unless `is_allowed`, which means that the user gave --replace.
+    A job that `submit` did not create may be recreated only if the user gave --replace (`is_allowed`).
     """
     if owners := items(job.obj, "metadata.ownerReferences"):
         raise click.ClickException(f"it belongs to {owners[0]['kind'].lower()}/{owners[0]['name']}; change that")
@@ -60,9 +60,9 @@ def as_submitted(found: Found) -> Obj:
 
 
 def drop_met_dependencies(cluster: Cluster, job: Progress, submitted: Obj) -> None:
-    """Remove the dependencies that are already met from the manifest `submitted`.
+    """Remove the dependencies that are already met from `vcsched.io/after` in the job manifest `submitted`.
 
-    The scheduler's record of met dependencies does not carry over to a replacement Job.
+    The scheduler records met dependencies by job uid, so a recreated job would wait for them again.
     """
     places = [mapping(each, "metadata.annotations") for each in (submitted, *templates(submitted))]
     if not (places := [each for each in places if keys.AFTER in each]):
@@ -80,8 +80,7 @@ def drop_met_dependencies(cluster: Cluster, job: Progress, submitted: Obj) -> No
 
 
 def replace(cluster: Cluster, job: Progress, old: Obj, new: Obj) -> None:
-    """Delete the job, and create it again from the manifest `new`. If `new` is refused, restore the job from the
-    manifest `old`.
+    """Delete a job, and create it again from the manifest `new`, or from `old` if `new` is refused.
 
     Until the job exists again, a temporary file holds the old manifest, so that the user can restore the job by hand.
     """
@@ -114,10 +113,9 @@ def replace(cluster: Cluster, job: Progress, old: Obj, new: Obj) -> None:
 
 
 def _await_collection(cluster: Cluster, job: Progress) -> None:
-    """Wait until the pods of a deleted Job are gone.
+    """Wait until the pods of a deleted Job are gone, before another Job takes its name.
 
-    If a new Job took the name earlier, the leftover pods would lose the gang and the dependencies that they had from
-    the old Job.
+    Otherwise the leftover pods would lose the gang and the dependencies that they had from the old Job.
     """
     selector = ",".join(map("=".join, mapping(job.obj, "spec.selector.matchLabels").items()))
     path, query = KINDS[Pod].path(job.namespace), {"labelSelector": selector, "limit": "1"}
@@ -126,7 +124,7 @@ def _await_collection(cluster: Cluster, job: Progress) -> None:
 
 
 def _post(cluster: Cluster, found: Found, objects: list[Obj], *, force: bool) -> str:
-    """Create a job, and return why its pods are refused for now, if they are."""
+    """Create a job's objects. Return why the API server refuses the job's pods for the time being, or ""."""
     if found.source is JOB:
         return creation.post(cluster, objects, force=force)[1]
     cluster.request("POST", found.resource.path(objects[0]["metadata"]["namespace"]), objects[0])

@@ -1,4 +1,4 @@
-"""The command: its arguments, its output and its exit status."""
+"""The command `vcsched wait`: its arguments, its output and its exit status."""
 
 import math
 from typing import Any
@@ -39,8 +39,8 @@ def wait(
 ) -> None:
     """Wait until all of these jobs have ended, or started. The result of a deleted job comes from the job history.
 
-    The status is 0 if all have completed, or run, and 124 if the time is up. Otherwise it is that of the first job
-    named that has not completed: the exit code of its failed pod, or 1.
+    The exit status is 0 if all jobs have completed or, with --for start, are running. It is 124 if the time is up.
+    Otherwise the first unsuccessful job on the command line decides: the status is its failed pod's exit code, or 1.
     """
     if timeout_s is not None and not math.isfinite(timeout_s):
         raise click.BadParameter("write a length of time, such as 90s or 2h", param_hint="--timeout")

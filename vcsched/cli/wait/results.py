@@ -1,4 +1,4 @@
-"""What has become of a job, read from its objects or from its record in the history."""
+"""Determines a job's state and exit code for `wait`, from its live objects or from its record in the history."""
 
 from dataclasses import dataclass
 
@@ -62,9 +62,7 @@ def live_result(live: Progress) -> Result:
 
 
 def failed_step(live: Progress) -> Result | None:
-    """Return a failed result if a pod has failed in a job whose pods may be the steps of a workflow (see `has_steps`);
-    otherwise None.
-    """
+    """Return a Failed result if a job may be a workflow (`has_steps`) and one of its pods has failed, or else None."""
     if not (has_steps(live) and (first := live.first_failures())):
         return None
     job = job_of(live.found)
@@ -72,9 +70,10 @@ def failed_step(live: Progress) -> Result | None:
 
 
 def has_steps(live: Progress) -> bool:
-    """Return whether a job's pods may be the steps of a workflow.
+    """Return whether a job may be a workflow whose result must be judged from its pods, which are its steps.
 
-    That is so if the job's kind is unknown, or if the job is a workflow whose object the user may not get.
+    That is so if the job's kind is unknown. It is also so for a known kind of workflow that was found only through its
+    pods, as when the user may not read the workflow itself.
     """
     kind = job_of(live.found).kind
     if any(kind == each.name for each in STEPS):
@@ -113,9 +112,9 @@ def _has_started(live: Progress) -> bool:
 
 
 def _has_failed_group(live: Progress) -> bool:
-    """Return whether all pods of a pod group have ended and at least one has failed.
+    """Return whether all pods of a PodGroup have ended, and at least one has failed.
 
-    A PodGroup's own status shows this as Completed, or not at all.
+    The PodGroup's own status does not show that: Volcano's says Completed, and other kinds have no such phase.
     """
     phases = {text(pod, "status.phase") for pod in live.pods}
     is_final = live.end == "completed" or not (live.end or any(map(controller_of, live.pods)))

@@ -32,7 +32,7 @@ GOALS = {"end": ENDED, "start": (RUNNING, *ENDED)}
 HISTORY_S = 30.0
 """How long the history may lack a deleted job, or be unavailable, before the result counts as unknown."""
 JOBS_PER_POLL = 10
-"""With more jobs than this, each is read less often."""
+"""When waiting for more jobs than this, the poll interval grows in proportion, to limit the rate of requests."""
 
 
 def wait_for(
@@ -43,8 +43,11 @@ def wait_for(
     token: str,
     on_done: Callable[[Result], None] = lambda _: None,
 ) -> list[Result]:
-    """Return the result of each job, once all have reached one of `GOALS` or the time is up. Each job is read at least
-    once. Raises `click.ClickException`, and does so at once for a job that nobody knows."""
+    """Wait until all jobs have reached `goal` ("start" or "end") or the timeout has passed, and return their results.
+
+    Each job is read at least once. `on_done` is called for each job as it reaches the goal. Raises
+    `click.ClickException`, and does so at once for a job that neither the cluster nor the history knows.
+    """
     deadline = math.inf if timeout_s is None else time.monotonic() + timeout_s
     failover.give_up_by(deadline)
     with connected() as cluster:
@@ -123,7 +126,7 @@ class _Awaited:
         return self.result.state in GOALS[goal]
 
     async def fetch(self) -> None:
-        """Read the job's objects. The result stays as it was if this is cancelled."""
+        """Read the job's objects from the API server and update `result`. Cancelling the call leaves `result` as is."""
         if self.live is None:
             return
         await self.live.fetch(follows_update=True)
@@ -153,10 +156,10 @@ class _Awaited:
             self._doubt_success()
 
     def _doubt_success(self) -> None:
-        """Change a successful result to unknown if one of the job's pods has failed.
+        """Change a Completed result to Unknown if one of the job's pods has failed.
 
-        This is for jobs of unknown kinds. Their status is interpreted only by convention, so the success may be a
-        misinterpretation.
+        This is for jobs of kinds that vcsched does not know. Their state is guessed from conventional status fields, so
+        a failed pod suggests that the guess was wrong.
         """
         failure = self._failed_step
         with suppress(click.ClickException):

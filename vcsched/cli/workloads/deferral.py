@@ -1,4 +1,8 @@
-"""Handles deferred Jobs, which wait for other jobs or for quota without pods (`kube.workloads.deferred`)."""
+"""The commands' handling of *deferred* Jobs (`kube.workloads.deferred`).
+
+Such a Job is created suspended, so that it has no pods while it waits for other jobs or for a ResourceQuota. The
+controllers resume it.
+"""
 
 from contextlib import suppress
 
@@ -14,15 +18,15 @@ from vcsched.kube.workloads.outline import Obj, at, items, mapping
 from vcsched.model.rules.quota_room import QuotaRoom, missing_pods
 
 ADOPTION_S = 10.0
-"""How long to wait for the controllers to create the PodGroup of a deferred Job."""
+"""How long to wait for the controllers to create the PodGroup of a Job that they are to resume later."""
 _JOBS = JOB.resource("v1")
 
 
 def defer(cluster: Cluster, job: Obj) -> None:
-    """Turn a new Job's manifest into that of a deferred Job, if the Job has dependencies or its gang exceeds a quota.
+    """Change a new Job's manifest to start suspended, if it must wait for other jobs or its gang exceeds a quota.
 
-    A deferred Job is suspended, and labelled to be resumed automatically. The manifest stays unchanged if a dry run
-    shows that something else manages or suspends the Job. Kueue may do that without a label.
+    The Job also gets the label that makes the controllers resume it later. The manifest stays unchanged if a dry run
+    shows that something else would manage or suspend the Job, as Kueue can even for a Job without its label.
     """
     if deferred.after_of(job) or (missing_pods(job) > 1 and _full_quota(cluster, job)):
         with suppress(ApiError):  # its creation reports the error
@@ -33,9 +37,10 @@ def defer(cluster: Cluster, job: Obj) -> None:
 
 
 def confirmed(cluster: Cluster, job: Obj) -> Obj:
-    """Wait until the controllers have adopted a new deferred Job, and return the Job.
+    """Make sure that the controllers will resume a new Job that `defer` has suspended, and return the Job.
 
-    If they do not adopt it, warn and resume the Job.
+    They confirm that by creating the Job's PodGroup, or by resuming the Job. If neither happens within `ADOPTION_S`,
+    warn and resume the Job here. Any other Job is returned at once.
     """
     if not deferred.resumes_itself(job):
         return job
@@ -60,9 +65,10 @@ def confirmed(cluster: Cluster, job: Obj) -> Obj:
 
 
 def set_suspended(cluster: Cluster, job: Obj, query: dict[str, str], *, value: bool) -> None:
-    """Suspend or resume a deferred Job.
+    """Suspend (`value` True) or resume a Job that was created suspended to wait for other jobs or for quota.
 
-    After a resume, the Job still gets no pods while it waits for other jobs or for quota.
+    Suspending keeps the controllers from resuming the Job. After a resume, the Job still gets no pods until its
+    dependencies are met and it fits the quota.
     """
     patch = deferred.RESUME
     if value:
@@ -78,9 +84,9 @@ def set_suspended(cluster: Cluster, job: Obj, query: dict[str, str], *, value: b
 
 
 def _full_quota(cluster: Cluster, job: Obj) -> str:
-    """Return which ResourceQuota cannot hold a Job's gang now.
+    """Return a message that names the ResourceQuota into which a Job's gang does not fit now.
 
-    Return "" if all quotas can, or if the user may not list the quotas.
+    Return "" if the gang fits, or if the user may not list the quotas.
     """
     home = f"/api/v1/namespaces/{job['metadata']['namespace']}"
     with suppress(ApiError):

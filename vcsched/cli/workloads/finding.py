@@ -32,7 +32,7 @@ COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
 _SOURCES = {each.name: each for each in (*kinds.SOURCES, VCJOB) if each.family == kinds.OWNERS}
 POD = kinds.Source("pod", "Pod", "", ("v1",), "pods")
 PLAIN = (POD, kinds.Source("deployment", "Deployment", "apps", ("v1",), "deployments"), *kinds.REPLICATED)
-"""Kinds that every cluster has, and that are found only by kind and name."""
+"""The built-in kinds that are not jobs, such as Pod and Deployment. They are found only if the user gives the kind."""
 _SERVICES = ("cronjob", "rayservice", "leaderworkerset", "revision", "podgang", "notebook", "devworkspace")
 """The kinds of workload that are not batch jobs. A command changes them only if the user names the kind."""
 _ENDS = {status.COMPLETED: "completed", status.FAILED: "failed", status.CANCELLED: "been cancelled"}
@@ -84,20 +84,24 @@ def end_of(found: Found) -> str:
 
 
 def is_replacement(source: kinds.Source, obj: Obj) -> bool:
-    """Return whether `vcsched update` created this job as a replacement.
+    """Return whether `vcsched update` created the job `obj` to replace an earlier job of the same name.
 
-    The replaced UID is not compared, because the job may have been replaced several times.
+    Which job it replaces is not checked, because a job may have been replaced several times.
     """
     carrier = obj if source is VCJOB else mapping(obj, "spec.template")
     return keys.REPLACED_JOB in mapping(carrier, "metadata.annotations")
 
 
 Change = Callable[[Cluster, Found, dict[str, str]], None]
-"""Changes one workload; the last argument is the query of its requests."""
+"""A function that changes one workload. Its last argument has query parameters for its requests, such as `dryRun`."""
 
 
 def change_all(change: Change, done: str, /, **given: Any) -> None:
-    """Apply a change to each workload that the arguments name. One that fails does not stop the others."""
+    """Apply `change` to each workload that a command's arguments (`given`) name, and print the outcome.
+
+    `done` is the word to print after each name, such as "suspended". If one workload fails, the others are still
+    changed, and the command then exits with status 1.
+    """
     kind, names = named(given["words"], given["selector"])
     selector, everywhere = given["selector"], given["all_namespaces"]
     if bool(names) == bool(selector) or (names and everywhere):
@@ -156,9 +160,10 @@ def named(words: Sequence[str], selector: str) -> tuple[str, list[tuple[str, str
 def listed_jobs(
     cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, query: dict[str, str]
 ) -> Iterator[Found]:
-    """Yield the workloads that match a list query, except those that are owned by another match.
+    """Yield the workloads that match a list query, such as a label selector.
 
-    If `kind` is "", search all kinds of job that the user may list.
+    A workload whose owner also matches is left out, such as the Job of a JobSet. If `kind` is "", search all kinds of
+    job that the user may list.
     """
     found = []
     for source, version in versions.items():
@@ -205,7 +210,10 @@ def find_one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, nam
 
 
 def _plain(cluster: Cluster, kind: str, namespace: str, name: str) -> list[Found]:
-    """Find a name among the `PLAIN` kinds, PodGroups and pods grouped by a label; return at most one match."""
+    """Find a Pod, Deployment, PodGroup or similar object by kind and name. Return a list with at most one match.
+
+    For the kind "pod", the name may also be that of a group of pods that share a Kueue or Spark label.
+    """
     versions = {each: "v1" for each in PLAIN if each.name == kind}
     for source, version in (versions or cluster.run(served(cluster.client.get, pod_groups.POD_GROUPS))).items():
         if obj := cluster.find(source.resource(version).path(namespace, name)):
@@ -218,10 +226,10 @@ def _plain(cluster: Cluster, kind: str, namespace: str, name: str) -> list[Found
 
 
 def _owner_of_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Found:
-    """Find a workload through a pod that the workload controls. This is for kinds that are not built in, such as those
-    of `--workload-kinds`.
+    """Find a workload of a kind that the command does not know, through the owner reference of one of its pods.
 
-    Raises `click.UsageError` if the name belongs to anything else, so that no other kind of object is changed.
+    Such kinds come from `--workload-kinds`, for example. Raises `click.UsageError` unless the object is a custom
+    resource that controls a pod, so that a command cannot change arbitrary objects.
     """
     for pod in items(cluster.request("GET", KINDS[Pod].path(namespace)), "items"):
         for owner in items(pod, "metadata.ownerReferences"):

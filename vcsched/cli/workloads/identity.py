@@ -1,6 +1,4 @@
-"""Identifies a job, so that it is not confused with an earlier or later job of the same name, and finds it in the
-cluster or in the history.
-"""
+"""Identifies a job across the cluster and the history, so that it is not confused with another of the same name."""
 
 from dataclasses import dataclass
 from typing import Any, override
@@ -12,9 +10,9 @@ from vcsched.cli.workloads.targets import Target
 from vcsched.kube.workloads import kinds
 
 _RECORDED_BY_UID = (kinds.JOB.name, VCJOB.name)
-"""The kinds that the history always records under the object's UID.
+"""The kinds whose jobs can be looked up in the history by the object's UID.
 
-It may record any other kind under the key of its gang.
+For other kinds, the history may use another identifier, so their jobs are looked up by name.
 """
 
 
@@ -36,7 +34,7 @@ class Job:
 
 
 def job_of(found: Found) -> Job:
-    """Return the identity of an object."""
+    """Return the `Job` that identifies a workload which was found in the cluster."""
     meta = found.obj["metadata"]
     kind, _, name = str(found).partition("/")
     return Job(meta["namespace"], kind, name, meta["uid"] if kind in _RECORDED_BY_UID else "")

@@ -1,4 +1,4 @@
-"""Jobs that do not own their pods: PodGroups, and the pods that only a label of Kueue or Spark groups."""
+"""The kinds of job that do not own their pods: PodGroups, and groups of pods that share a Kueue or Spark label."""
 
 from vcsched.kube import keys
 from vcsched.kube.objects import KINDS, PodGroup

@@ -39,12 +39,17 @@ def known_kind(word: str) -> str:
 
 
 def suggested_kind(word: str) -> str:
-    """Return the end of an error that suggests a kind for a misspelt word, or ""."""
+    """Return "; did you mean KIND?" to append to an error about a misspelt kind, or "" if no kind is similar."""
     return "".join(f"; did you mean {each}?" for each in get_close_matches(word.lower(), KINDS, 1))
 
 
 class Target(NamedTuple):
-    """What `explain` or `when` is asked about. `kind` is one that the scheduler knows, or "" for a job of any kind."""
+    """The object that `explain` or `when` is asked about.
+
+    - `kind`: "job", "podgroup", "pod", "queue" or "node", or "" if the user gave no kind.
+    - `key`: "namespace/name", or only the name of a queue or node.
+    - `owner`: for the kind "job", the kind of workload that the user wrote, such as "rayjob".
+    """
 
     kind: str
     key: str
@@ -102,10 +107,10 @@ def target(words: Sequence[str], namespace: str, daemon: str, *, is_listing: boo
 def answer_about(
     question: Callable[[Target], Any], about: Target, word: str, namespace: str, daemon: str, token: str
 ) -> Any:
-    """Return the answer about a target.
+    """Return `question(about)`, the scheduler's answer about a target. `word` is the target as the user typed it.
 
-    If the target is not found or is forbidden, ask again with `word` as the KIND/NAME of a job. The scheduler may know
-    kinds that the command does not, such as those of `--workload-kinds`.
+    The command reads `A/B` as NAMESPACE/NAME if it does not know a kind A. If that target is not found or is forbidden,
+    `word` is tried as KIND/NAME, since the scheduler may know more kinds, such as those of `--workload-kinds`.
     """
     try:
         return question(about)

@@ -1,6 +1,7 @@
 """Reads a dump of the scheduler's cluster state (`reporting.dump`) as the source of a replay.
 
-A dump has each job with all its pods, including ended ones. The module `objects` turns the jobs into arrivals.
+A dump has each job with all its pods, including ended ones. The module `objects` decides when each job arrives and how
+long it runs.
 """
 
 from contextlib import suppress

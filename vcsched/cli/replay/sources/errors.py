@@ -1,4 +1,4 @@
-"""What every source raises."""
+"""The exception for a replay's input that cannot be read."""
 
 
 class SourceError(Exception):

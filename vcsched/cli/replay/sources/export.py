@@ -1,4 +1,7 @@
-"""The cluster's job history, as `/history/export` gives it: its jobs on the present nodes and queues."""
+"""Reads the cluster's job history (`/history/export`) as the source of a replay.
+
+The recorded jobs are replayed on the nodes and queues that the cluster has now.
+"""
 
 from datetime import UTC, datetime
 from math import ceil

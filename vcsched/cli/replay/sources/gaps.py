@@ -30,9 +30,9 @@ def as_podgroup(group: PodGroup, members: list[Pod], roles: Mapping[str, str]) -
 
 
 def with_gaps_noted(workload: Workload) -> Workload:
-    """Return the workload without references to unknown resource claims.
+    """Return a replay's workload with notes for the user on what its source lacks: ResourceClaims or HyperNodes.
 
-    Add a note for each thing that is missing for a faithful replay.
+    References to missing ResourceClaims are removed from the pods, so that those pods can still start.
     """
     objects = [*workload.cluster, *(each.news.obj for each in workload.changes if isinstance(each.news, Upsert))]
     kinds = (ResourceClaim, ResourceClaimTemplate)

@@ -11,9 +11,10 @@ _LONGEST_LABEL = 63
 
 
 class TraceTypes:
-    """The GPU types of a trace's nodes.
+    """The GPU types that the nodes of a job trace have.
 
-    Spellings that differ only in case or separators count as the first one seen.
+    Spellings that differ only in case or separators, such as `A100 SXM` and `a100-sxm`, are one type, which gets the
+    first spelling seen.
     """
 
     def __init__(self) -> None:
@@ -25,9 +26,9 @@ class TraceTypes:
         return label and self._labels.setdefault(_key(model), label)
 
     def of_job(self, sheet: Sheet, row: Row) -> tuple[str, ...]:
-        """Return the GPU types that a job's row accepts, or an empty tuple for any.
+        """Return the GPU types that the job in a table row accepts, or an empty tuple if it accepts any.
 
-        A type that no node has is noted and left out.
+        A type that no node has is left out, with a remark for the user.
         """
         text = sheet.text(row, "gpu type")
         found = set()

@@ -61,8 +61,9 @@ def read(path: Path) -> Workload:
 def workload_of(name: str, objects: list[Object]) -> Workload:
     """Build a replay's `Workload` from Kubernetes objects.
 
-    The initial cluster includes the bound pods of other schedulers. The jobs become arrivals. If a group has several
-    pods of the same name, only the first counts, since the later pods are its replacements.
+    Unfinished pods are grouped into jobs, which arrive during the replay. Bound pods of the default scheduler, and
+    objects such as nodes and queues, form the initial cluster. If a job has several pods of the same name, only the
+    first counts, since the later pods are its replacements.
     """
     groups = {(obj.metadata.namespace, obj.metadata.name): obj for obj in objects if type(obj) is PodGroup}
     pods: dict[tuple[str, str], dict[str, Pod]] = defaultdict(dict)

@@ -30,7 +30,10 @@ _MOST_WEIGHT = 2**31 - 1
 
 
 def with_queues(workload: Workload, path: Path) -> Workload:
-    """Return the workload with the queues of a file in place of those of the same names. Raises `SourceError`."""
+    """Return a replay's workload with the Queues from the file `path` added. Raises `SourceError`.
+
+    A Queue from the file replaces the workload's queue of the same name.
+    """
     given: dict[str, Queue] = {}
     notes = []
     try:
@@ -101,7 +104,11 @@ def _manifests(documents: Iterable[Any]) -> Iterator[dict[str, Any]]:
 
 
 def _queue(manifest: dict[str, Any]) -> Queue:
-    """Return a Queue that is open to all jobs and nodes of a history. Raises `ValueError`."""
+    """Convert a Queue manifest for use in a replay. Raises `ValueError` if it is invalid.
+
+    The queue is opened, and its `allowedNamespaces` and node affinity are dropped, so that it accepts all replayed jobs
+    and may use all nodes.
+    """
     match manifest:
         case {"metadata": {"name": str(written)}} if written:
             name = queue_name(written)

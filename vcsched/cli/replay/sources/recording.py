@@ -1,8 +1,11 @@
-"""Reads a recording of `vcsched record` as the source of a replay. It has one event on each line, compressed with gzip.
+"""Reads a recording of `vcsched record` as the source of a replay. The file has one event a line, and is gzipped.
 
-External events are replayed: nodes, queues, and jobs as they were created. Pods that ran when the recording began stay
-on their nodes. The scheduler's later decisions are not replayed, but they tell how long each job ran. A job that had
-not ended runs for its stated length, or else for an hour, and at least to the end of the recording.
+Changes of nodes and queues, and the creation of jobs, are replayed. Pods that ran when the recording began stay on
+their nodes. The recorded scheduler's later decisions are not replayed; they are used only to find how long each job
+ran.
+
+A job that had not ended runs for its deadline or estimated run time, or else for an hour. It never runs for less time
+than it did in the recording.
 """
 
 import gzip
@@ -34,8 +37,9 @@ LONGEST_EVENT = 16 << 20
 MOST_UNPACKED_BYTES = 16 << 30
 _KINDS = {resource.kind: kind for kind, resource in KINDS.items()}
 _OF_JOBS = (Pod, PodGroup, ResourceClaim, ResourceClaimTemplate)
-"""The kinds whose recorded deletions are ignored, because a job needs these objects for as long as it takes in the
-replay.
+"""The kinds that belong to jobs. Their recorded deletions are not replayed.
+
+A job may start later in the replay than it did in the recording, and then still needs its objects.
 """
 _ENDED = ("Succeeded", "Failed")
 
@@ -119,9 +123,10 @@ def read(path: Path) -> Workload:
 
 
 def _with_claims_of(running: Pod | None, pod: Pod, claims: Container[str]) -> Pod:
-    """Return `pod` with the generated ResourceClaims that the pod had when the recording began.
+    """Return `pod` with the names of the ResourceClaims that had been generated for it when the recording began.
 
-    `running` is the pod's state at that time, or None. Only claims whose keys are in `claims` are included.
+    `running` is the pod as it was at that time, or None if it was not running. `claims` has the "namespace/name" of the
+    recorded claims; other claims are left out.
     """
     statuses = running.status.resource_claim_statuses if running is not None else ()
     known = tuple([each for each in statuses if f"{pod.metadata.namespace}/{each.resource_claim_name}" in claims])
@@ -163,7 +168,7 @@ def _has_workload(pod: Pod) -> bool:
 
 
 def _lines(file: gzip.GzipFile, path: Path, notes: list[str]) -> Iterator[Line]:
-    """Yield the events of a recording. If it breaks off, `notes` says so."""
+    """Yield the events of a recording. If the file is truncated, append a note for the user to `notes`."""
     decoder, left = msgspec.json.Decoder(Line), MOST_UNPACKED_BYTES
     try:
         while line := file.readline(LONGEST_EVENT + 1):

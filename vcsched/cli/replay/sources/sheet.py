@@ -1,6 +1,6 @@
 """Parses a delimited file, such as CSV, into rows.
 
-It detects the separator and the header, and assigns each column a `Role`, that is a meaning.
+It detects the separator and the header, and recognises from each column's title what the column means (`Role`).
 """
 
 import csv
@@ -16,7 +16,10 @@ from vcsched.cli.replay.sources.text import Remarks, lines_of_table
 from vcsched.cli.replay.sources.values import Values
 
 SINFO_TITLES = frozenset(("NODELIST", "HOSTNAMES"))
-"""What Slurm's sinfo calls the names of nodes. Only its columns may be separated by spaces."""
+"""The titles of the node-name column in the output of Slurm's `sinfo`.
+
+A file with such a title is the only kind whose columns may be separated by spaces.
+"""
 
 _HEADER_WITHIN = 50
 _LONGEST_VALUE = 1_000  # characters; the patterns for numbers and dates take quadratic time
@@ -28,8 +31,9 @@ class Role(NamedTuple):
     """A meaning that a column of a table can have, such as the submit time.
 
     - `names`: the column titles that have this meaning, separated by spaces, with the preferred title first.
-    - `hints`: words that suggest a mistaken title. If no column has this role but some title contains one of these
-      words, the file is refused.
+    - `hints`: words that reveal a misnamed column. If no column has this meaning, but an unknown title contains one of
+      these words, the file is refused, so that the column is not silently ignored.
+    - `units`: the units with which a title may end.
     """
 
     names: str
@@ -54,9 +58,10 @@ class NoHeaderError(SourceError):
 
 
 class Sheet:
-    """A parsed table from a delimited file.
+    """A table of jobs or nodes, parsed from a delimited file such as CSV.
 
-    `columns` are indexed by role, and `rows` leaves out titles, comments and totals.
+    `roles` lists the meanings that columns can have, and `columns` maps each meaning that was found to its column.
+    `rows` has the data rows, without titles, comments and totals.
     """
 
     def __init__(self, path: Path, roles: Mapping[str, Role]) -> None:
@@ -78,7 +83,10 @@ class Sheet:
         self.values = Values([cell for cell in cells if len(cell) <= _LONGEST_VALUE], delimiter)
 
     def text(self, row: Row, role: str) -> str:
-        """Return a cell; "" if there is no such column or the cell says that nothing is known."""
+        """Return the text of a row's cell in the column with the meaning `role`.
+
+        Return "" if there is no such column, or the cell has a placeholder such as `-` or `n/a`.
+        """
         text = row.cells[self.columns[role].position] if role in self.columns else ""
         return "" if text.lower() in _EMPTY else text
 
@@ -93,7 +101,7 @@ class Sheet:
             raise self.error(row, role, str(error)) from None
 
     def note_empty(self, row: Row, roles: Iterable[str], assumed: int) -> None:
-        """Add a remark for each of a row's cells in `roles` that is empty, saying that it counts as `assumed`."""
+        """Tell the user, in a remark, that a row's empty cells in the columns `roles` are counted as `assumed`."""
         for role in roles:
             if role in self.columns and not self.text(row, role):
                 self.remarks.add(row.line, f"with no value for {self.columns[role].title}, counted as {assumed}")
@@ -110,7 +118,7 @@ class Sheet:
         return SourceError(f"{self.path}:{self.header_line}: no column {what}; it has {', '.join(self._titles)}")
 
     def refuse_lookalikes(self) -> None:
-        """Raise `SourceError` if an unknown column resembles one that is missing."""
+        """Raise `SourceError` if an unknown column's title looks like a misspelling of a column that the file lacks."""
         for title in self._unused():
             for role, each in self._roles.items():
                 key = _key(title)

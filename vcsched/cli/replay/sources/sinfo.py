@@ -15,8 +15,9 @@ def is_sinfo(sheet: Sheet) -> bool:
 
 
 def check_name(sheet: Sheet, row: Row) -> None:
-    """Raise `SourceError` if a row stands for several nodes, because sinfo then reports only the amounts of the
-    smallest node.
+    """Raise `SourceError` if a row of `sinfo` stands for several nodes, such as `gpu[01-04]`.
+
+    Such a row has only the amounts of the smallest of those nodes.
     """
     if re.search(r"[\[,]", sheet.text(row, "name")):
         raise sheet.error(row, "name", f"give each node a line of its own (use {COMMAND})")

@@ -21,7 +21,7 @@ _SIZE = re.compile(r"(\d+(?:\.\d+)?)([KMGTP]?)([nc]?)")
 
 
 def is_sacct(sheet: Sheet) -> bool:
-    """Whether the amounts of a table are in Slurm's columns."""
+    """Return whether a table of jobs has resource columns of Slurm's `sacct`, such as AllocTRES."""
     return not ROLES.keys().isdisjoint(sheet.columns)
 
 
@@ -106,7 +106,11 @@ def _nodes(text: str) -> int:
 
 
 def _mebibytes(text: str, nodes: int = 1, cpus: float = 1.0) -> float:
-    """Read a size. Slurm's units are binary; before 21.08, ReqMem ended with n (per node) or c (per CPU)."""
+    """Parse a Slurm memory size such as `64G` into MiB for the whole job.
+
+    Before Slurm 21.08, ReqMem ended with `n` (per node) or `c` (per CPU). Such a size is multiplied by the job's
+    `nodes` or `cpus`.
+    """
     found = _SIZE.fullmatch(text.removesuffix("?"))
     if found is None or len(text) > 20:
         raise ValueError(f"{text[:20]!r} is not a size such as 64G")

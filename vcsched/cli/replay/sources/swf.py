@@ -1,8 +1,7 @@
-"""The Standard Workload Format 2.2 of the Parallel Workloads Archive. Each line is a job with 18 numbers; -1 means
-unknown.
+"""Reads the Standard Workload Format 2.2 of the Parallel Workloads Archive as the source of a replay.
 
-The processors become the CPUs of identical nodes, according to `MaxNodes` and `MaxProcs` in the file's header. Field 15
-gives a job's queue.
+Each line is a job with 18 numbers, where -1 means unknown. Field 15 gives the job's queue. The cluster consists of
+identical nodes, whose number and CPUs follow from `MaxNodes` and `MaxProcs` in the file's header.
 """
 
 import math
@@ -102,7 +101,11 @@ def _parse(path: Path) -> tuple[dict[str, int], list[_Job]]:
 
 
 def _whole(lines: list[_Job], remarks: Remarks) -> list[_Job]:
-    """Return one entry for each job: its summary line, or else the sum of its partial runs."""
+    """Merge the lines of an SWF file into one entry for each job.
+
+    A job that was checkpointed has a line for each partial run, and may also have a summary line. The summary line is
+    used if there is one. Otherwise the run times are added up.
+    """
     jobs = [job for job in lines if job.status not in _PARTIAL]
     summarized = {job.number for job in jobs}
     sums: dict[int, _Job] = {}

@@ -1,7 +1,8 @@
-"""Reads traces in delimited text, such as CSV. A trace is a file of jobs and a file of nodes.
+"""Reads a job trace in delimited text, such as CSV, as the source of a replay.
 
-The user names the file of nodes, or it lies next to the file of jobs. Columns are recognised by their titles. Plain
-titles are known, and so are those of Slurm's `sacct -P` and `sinfo -N` and of Alibaba's cluster-trace-gpu-v2023.
+A trace is a file of jobs and a file of nodes. The latter is given with `--nodes`, or lies next to the file of jobs.
+Columns are recognised by their titles: generic ones such as `submit` and `gpus`, those of Slurm's `sacct -P` and `sinfo
+-N`, and those of Alibaba's cluster-trace-gpu-v2023.
 """
 
 import math
@@ -124,8 +125,9 @@ def _check_columns(sheet: Sheet) -> None:
 
 
 def _refuse_serial_dates(sheet: Sheet, jobs: list[_Job]) -> None:
-    """Raise `SourceError` if the submit times look like a spreadsheet's days since 1900, which would be mistaken for
-    seconds.
+    """Raise `SourceError` if the submit times look like spreadsheet dates that were exported as numbers.
+
+    Such a number counts days since 1900, and would be mistaken for seconds.
     """
     times = [job.at_s for job in jobs]
     is_near_today = _SERIAL_DAYS[0] <= min(times) and max(times) <= _SERIAL_DAYS[1]
@@ -136,9 +138,10 @@ def _refuse_serial_dates(sheet: Sheet, jobs: list[_Job]) -> None:
 
 
 def _is_alibaba(sheet: Sheet) -> bool:
-    """Return whether the sheet is Alibaba's trace.
+    """Return whether a table of jobs is Alibaba's trace, which needs no start times.
 
-    In that trace, a pod that was never scheduled still counts as running from its creation to its deletion.
+    A pod that was never scheduled in that trace is replayed with the time from its creation to its deletion as its run
+    time.
     """
     return "end" in sheet.columns and sheet.columns["end"].title == "deletion_time"
 
@@ -172,7 +175,10 @@ def _jobs(sheet: Sheet) -> Iterator[_Job]:
 
 
 def _moment(sheet: Sheet, row: Row, role: str) -> float | None:
-    """Return a date as Unix time, or a number or duration as seconds."""
+    """Parse a row's cell as a point in time: a date gives Unix time, and a number or duration gives seconds.
+
+    Return None for an empty cell.
+    """
 
     def parse(text: str, unit: str) -> float:
         date = sheet.values.date(text)

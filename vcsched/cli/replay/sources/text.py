@@ -1,4 +1,4 @@
-"""The text of a trace, and the record of the lines that were skipped."""
+"""Reads a job trace as text, and collects remarks for the user about lines that were skipped or guessed at."""
 
 from collections import defaultdict
 from pathlib import Path
@@ -21,8 +21,8 @@ def text_of(path: Path, errors: str = "strict") -> str:
 def lines_of_table(path: Path) -> list[str]:
     """Return the lines of a CSV or SWF file. Raises `SourceError`.
 
-    Spreadsheets may save names in a local code page instead of UTF-8. A byte that is not valid UTF-8 is shown as an
-    escape. So different names stay different, and no byte is mistaken for another letter.
+    Spreadsheets may save names in a local code page instead of UTF-8. A byte that is not valid UTF-8 becomes a
+    backslash escape, so that two names that differ only in such bytes remain distinct.
     """
     text = text_of(path, "backslashreplace")
     if text.startswith("PK\x03\x04"):
@@ -47,7 +47,7 @@ class Remarks:
         self.add(line, f"skipped, {why}")
 
     def notes(self) -> list[str]:
-        """Return one sentence for each group, with its count and its first lines."""
+        """Return one sentence for each remark, with how many lines it applies to and their first line numbers."""
         return [
             f"{self._name}: {len(lines):,} {what}: line{'s' if lines[1:] else ''} "
             f"{', '.join(map(str, lines[:_SHOWN]))}{', …' if lines[_SHOWN:] else ''}"

@@ -1,5 +1,5 @@
-"""The column engine: growing numpy tables, row logs, formulas that run on both arrays and floats, live queues and the
-undo journal.
+"""General data structures of the scheduler: growing numpy tables, logs of what has changed, formulas that run on both
+arrays and floats, priority queues, and the undo journal.
 
-Knows no Kubernetes and imports numpy only; `vcsched.cache` defines the columns.
+The package knows nothing of Kubernetes and imports only numpy. `vcsched.cache` defines the columns of the tables.
 """

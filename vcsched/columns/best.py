@@ -1,8 +1,8 @@
-"""Tracks the rows with the highest value while single rows change.
+"""Tracks which rows have the highest value, such as the nodes with the best score, while single rows change.
 
-Finding the maximum of 5,000 rows, and all rows that have it, costs 8 µs. A placement changes only one row, and updating
-a list of the best rows then takes just 0.3 µs. But with thousands of best rows, building that list takes longer than
-finding the rows. So the list is not built until the first row changes.
+Searching 5,000 rows for the maximum and all rows that have it costs 8 µs. Placing a pod changes only one row, and
+updating a list of the best rows takes just 0.3 µs. With thousands of tied rows, building that list costs more than one
+search, so the list is built only when a change affects one of the best rows.
 """
 
 from bisect import bisect_left, insort
@@ -69,8 +69,10 @@ class BestRows:
         return self._listed
 
     def pick(self, values: FloatArray, choose: Callable[[int], int]) -> int:
-        """Return a row with the highest value, or -1 if no row can be chosen. With several such rows, `choose(count)`
-        gives the index of the one to take.
+        """Return a row with the highest value, or -1 if no row can be chosen.
+
+        `values` has the current value of every row. `choose` breaks a tie: it gets the number of tied rows, and returns
+        the index of the winner among them.
         """
         if self.stale:
             self.rebuild(values)

@@ -21,7 +21,9 @@ class ChangeLog[T]:
         self._session_began_at = 0
 
     def position(self) -> int:
-        """Return the end of the log. Changes that follow are after this position."""
+        """Return the position of the log's current end. Pass it to `since` later to get the changes made after this
+        call.
+        """
         if self.latest:
             self._batches.append(self.latest)
             self.latest = {}

@@ -1,9 +1,9 @@
-"""Counts by row, and their sums by domain: how many pods of some kind are on a node, in a rack, in a zone.
+"""Counts pods of some kind on each node, and sums the counts by domain, such as a rack or a zone.
 
-Writers call `add(row, ±n)`; readers ask for the sums over a partition of the rows. Counts are sparse, because there
-may be a hundred thousand counters (one per job) of which a session reads a few. Sums are dense arrays. They are
-computed when first read, and from then on `add` updates them at 0.2 µs each until the partition changes. See
-docs/design.md#caches.
+A `Tally` is one such counter, and `Domains` says which node row is in which domain. Counts are stored sparsely, because
+there may be a hundred thousand counters (one per job), of which a session reads a few. The sums by domain are arrays,
+which are computed when they are first read. From then on `Tally.add` updates each array in 0.2 µs, until the domains
+change. See docs/design.md#caches.
 """
 
 import numpy as np
@@ -13,7 +13,7 @@ Numbers = npt.NDArray[np.intp]
 
 
 class Clock:
-    """A logical clock that numbers the changes of several counters, so that they can be compared."""
+    """A logical clock that several counters share. It numbers their changes, which shows which counter changed last."""
 
     __slots__ = ("now",)
 
@@ -50,7 +50,7 @@ class Domains:
 
     @property
     def readers(self) -> int:
-        """How many counters keep sums over this partition."""
+        """The number of `Tally` counters that have cached their sums for these domains."""
         return len(self._readers)
 
     def forget_sums(self) -> None:
@@ -60,7 +60,7 @@ class Domains:
         self._readers.clear()
 
     def verify(self) -> None:
-        """Recompute the kept sums. Raises `AssertionError`."""
+        """Check the cached sums by domain against freshly computed ones, and raise `AssertionError` if they differ."""
         for tally in self._readers:
             fresh = [0] * (self.size + 1)
             for row, count in tally.rows.items():
@@ -78,8 +78,9 @@ class Domains:
 
 
 class Tally:
-    """A sparse count per row, with cached sums per domain. `rows` has the counts that are not 0, and `changed` is the
-    clock's number of the last change.
+    """A count for each row, such as the matching pods on each node, with cached sums by domain.
+
+    `rows` maps a row to its count, and leaves out counts of 0. `changed` is the `Clock` time of the last change.
     """
 
     __slots__ = ("_clock", "_sums", "changed", "rows")
@@ -104,8 +105,10 @@ class Tally:
                 sums[domain] += amount
 
     def per_domain(self, domains: Domains) -> Numbers:
-        """Return the sum for each domain, as int[size + 1]. The last entry is always 0, so `sums[domains.of]` is 0 for
-        rows without a domain. Later calls of `add` update the array, so read it at once and do not write to it.
+        """Return the sum of the counts in each domain, as an array of `domains.size + 1` integers.
+
+        The extra last entry is always 0. A row without a domain has the domain number -1, so `sums[domains.of]` gives
+        that row 0. Later calls of `add` update the array, so read it at once and do not write to it.
         """
         sums = self._sums.get(domains)
         if sums is None:

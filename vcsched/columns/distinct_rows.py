@@ -1,8 +1,8 @@
-"""Distinct rows: a result is computed once for each group of table rows with equal cells.
+"""Groups the table rows that have equal cells, so that a formula is evaluated once for each group.
 
-A cluster has thousands of nodes, but they come in few sizes and are filled in few ways. A formula is evaluated only for
-the distinct rows, and one gather copies the results to all rows. The distinct rows are updated from the row log, at 3
-µs per changed row. A full rebuild costs 0.3 µs per row.
+A cluster has thousands of nodes, but they come in few sizes and are filled in few ways. A formula is evaluated for one
+row of each group, and one numpy indexing step copies the results to all rows. The groups are updated from the row log,
+at 3 µs per changed row. A full rebuild costs 0.3 µs per row.
 """
 
 from itertools import count
@@ -53,14 +53,16 @@ class DistinctRows[T: Table]:
 
     @property
     def of(self) -> Numbers:
-        """The sample of each row; the array is not changed afterwards."""
+        """For each row of the original table, the row of `samples` that equals it. A later `refresh` does not change an
+        array that was returned.
+        """
         if self._frozen is None:
             self._frozen = self._of.copy()
         return self._frozen
 
     @property
     def in_use(self) -> BoolArray:
-        """A mask of the samples that at least one row is equal to."""
+        """A mask over the rows of `samples`: true where at least one row of the original table equals the sample."""
         used: BoolArray = self._counts[: self.samples.n] > 0
         return used
 

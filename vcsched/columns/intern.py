@@ -1,7 +1,9 @@
-"""Interned attribute columns: a small number of distinct values, an id per row.
+"""Columns for attributes with few distinct values, such as a node label. Each value is stored once, and each row has
+the id of its value.
 
 A test of an attribute ("does the label match?", "are the taints tolerated?") runs once per distinct value, and the
-results are gathered onto the rows. A rule over 5,000 nodes then costs one call per distinct value and one `take`.
+results are copied to the rows. A filter over 5,000 nodes then costs one call per distinct value and one numpy indexing
+step.
 """
 
 from collections.abc import Callable, Hashable
@@ -14,8 +16,9 @@ from vcsched.columns.table import BoolArray, FloatArray
 
 
 class InternColumn[V: Hashable]:
-    """A column with few distinct values, each stored once: `ids[row]` is an index into `values`. Both only grow.
-    Readers call `select`, and then `where` or `map`.
+    """A column with few distinct values, each stored once: `ids[row]` is an index into `values`.
+
+    Neither `ids` nor `values` ever shrinks. To read the column, call `select`, and then `where` or `map` on the result.
     """
 
     __slots__ = ("_index", "ids", "values")

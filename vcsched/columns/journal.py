@@ -1,8 +1,8 @@
-"""The undo journal: operations, and ledgers that take part in them.
+"""The undo journal: the operations of a statement (allocate, pipeline, evict), and the ledgers that follow them.
 
-An operation is undone by the inverse change, not by restoring a copy: it remembers the status and node that its task
-had, and moves the task back. Sums follow the task, so operations of several open transactions may be undone in any
-order (docs/design.md#undo-journal).
+An operation remembers the status and node that its task had, and is undone by moving the task back. No saved copy of
+the cluster state is restored: moving the task back also corrects the sums that count it. The operations of several open
+statements can therefore be undone in any order (docs/design.md#undo-journal).
 """
 
 from collections.abc import Sequence
@@ -25,7 +25,10 @@ class Refused(Exception):
 
 
 class Op:
-    """One operation on one task. `was_*` is the state of the task before."""
+    """One operation on one task. It allocates, pipelines or evicts the task.
+
+    The `was_*` attributes keep the task's previous state, so that the operation can be undone.
+    """
 
     __slots__ = (
         "after_eviction", "kind", "ledgers", "node", "reason", "state", "task",
@@ -58,9 +61,11 @@ class Ledger:
     lasting: ClassVar[bool] = False
 
     def apply(self, op: Op, again: Any = None) -> Any:
-        """Update the ledger for an operation, and return a token that `undo` gets back. When a plan is replayed,
-        `again` is the `decision` of the original token. To reject the operation, raise `Refused` without changing
-        anything.
+        """Update the ledger for an operation, and return any value that `undo` will need. `undo` gets that value as
+        `token`.
+
+        A saved plan may replay the operation later. `again` is then what `decision` returned for the first token, and
+        is otherwise None. To reject the operation, raise `Refused` without changing anything.
         """
         raise NotImplementedError
 
@@ -76,8 +81,11 @@ class Ledger:
         """
 
     def decision(self, token: Any) -> Any:
-        """Return what a plan must store of a token so that a replay makes the same decision, or None if nothing is
-        needed.
+        """Return the choice that `apply` made for an operation, such as which devices a pod got, or None if it made
+        none.
+
+        `token` is what `apply` returned. A saved plan stores the result, and passes it to `apply` as `again` when it
+        replays the operation.
         """
         return None
 

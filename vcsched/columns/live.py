@@ -1,8 +1,9 @@
-"""A priority queue over a comparator whose answers may change while items wait.
+"""Priority queues for jobs, tasks and queues, including one whose comparator may change its answers while items wait.
 
-The binary heap of spec 03 §11: push appends and sifts up, pop swaps the root with the last item and sifts down. Items
-are not reordered when shares change: they are compared at push and pop, with the shares at that moment. Once shares
-have changed, `heapq` would pop in another order, so it cannot replace this heap (docs/design.md#ordering).
+`LiveQueue` is Volcano's binary heap (spec 03 §11): push appends and sifts up, and pop swaps the root with the last item
+and sifts down. Items are not reordered when shares change. They are compared only at push and pop, with the shares of
+that moment. The order of pops then depends on the heap's algorithm, and `heapq` would give another order than Volcano
+(docs/design.md#ordering).
 """
 
 from bisect import bisect_left, insort
@@ -13,7 +14,7 @@ from operator import itemgetter
 from typing import Any, Protocol
 
 FEW = 16
-"""New items are inserted into a `Line` one by one if they are fewer than 1/FEW of it. Otherwise sorting everything
+"""A `Line` inserts new items one by one if it already has more than `FEW` times as many. Otherwise sorting all items
 again is faster.
 """
 
@@ -151,8 +152,9 @@ class JoinedQueue[T]:
             heappush(self._lines, (first[0], number, first[1], line))
 
     def __len__(self) -> int:
-        """Return a lower bound on the number of items, which is 0 only if the queue is empty. Each line counts as one
-        item.
+        """Return a lower bound on the number of items, which is 0 only if the queue is empty.
+
+        Each sorted sequence that is not used up counts as one item, because its length is unknown.
         """
         return len(self._pushed) + len(self._lines)
 
@@ -175,7 +177,10 @@ class JoinedQueue[T]:
 
 
 class Line[T]:
-    """A set of long-waiting items with a cached sort order. New items are sorted in when `in_order` is next called."""
+    """A set of items that wait for a long time, such as pending jobs, with a cached sort order.
+
+    New items are sorted in when `in_order` is next called.
+    """
 
     __slots__ = ("_fresh", "_items", "_keys")
 

@@ -1,9 +1,8 @@
-"""Operations that let one formula run on arrays (all nodes) and on plain floats (one node).
+"""Operations that let one filter or score formula run on arrays (all nodes) and on plain floats (one node).
 
-Recomputing one row costs about 50 µs through numpy, but only about 6 µs on floats. Using floats makes placing a pod
-fast (docs/design.md#formulas). So a formula whose result changes with a placement is written once, with these
-functions. Such a formula must not use `if`, `~`, `**`, `log` or `exp`, which give different results on arrays and
-floats.
+Placing a pod changes one node. Recomputing that node costs about 50 µs through numpy, but only about 6 µs on floats
+(docs/design.md#formulas). A formula that reads free resources is written once with these operations, and runs both
+ways. It must not use `if`, `~`, `**`, `log` or `exp`, which give different results on arrays and floats.
 """
 
 import math
@@ -16,7 +15,11 @@ if TYPE_CHECKING:
 
 
 class Maths:
-    """The operations that a formula may use besides + - * and comparisons, on floats. `div` by zero gives 0."""
+    """The operations that a formula may use besides `+`, `-`, `*` and comparisons. This class implements them for
+    floats.
+
+    `div` returns 0 for a division by zero.
+    """
 
     def both(self, a: Any, b: Any) -> Any:
         return a and b

@@ -1,11 +1,11 @@
-"""The row log: which rows have changed since a certain position.
+"""The row log: which rows of a table have changed since a certain position in the log.
 
 A cached column, such as a filter's results or a score, remembers a position in the log. It recomputes only the rows
 that were logged after that position.
 
-Appending a row costs 0.03 µs, and finding the one row that the last placement changed costs 0.1 µs. A search through
-per-row versions would cost 3.3 µs at 5,000 rows. Such versions are still kept for readers that have missed many
-changes, and are updated once for all these readers.
+Appending a row costs 0.03 µs, and finding the one row that the last placement changed costs 0.1 µs. The alternative,
+scanning a version number for each row, costs 3.3 µs at 5,000 rows. That is faster only for a reader that has missed
+many changes, and `all_since` does it for such readers.
 """
 
 import numpy as np
@@ -53,9 +53,10 @@ class RowLog:
         return self._distinct if len(self._distinct) <= limit else None
 
     def few_since(self, position: int, limit: int) -> list[int] | None:
-        """Return the distinct rows logged since `position`, like `since`.
+        """Return the distinct rows logged since `position`, if the changes are few enough to handle one by one.
 
-        Unlike `since`, also return None if there are so many new entries that `all_since` would be as fast.
+        Return None where `since` does, and also if more than `4 * limit` entries were logged, repeats included. The
+        caller should then use `all_since`.
         """
         return self.since(position, limit) if self.position - position <= 4 * limit else None
 
@@ -81,8 +82,9 @@ class RowLog:
             last[row] = position
 
     def trim(self, keep: int) -> None:
-        """Drop all but the last `keep` entries. Nothing is dropped until the excess is an eighth of `keep`, because
-        trimming moves all remaining entries.
+        """Drop all but the last `keep` entries of the log, if it has grown more than an eighth beyond that.
+
+        Trimming moves all remaining entries, so it is not worth doing for less.
         """
         drop = len(self.rows) - keep
         if drop > keep // 8:

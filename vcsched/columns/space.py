@@ -1,9 +1,9 @@
-"""The resource space: which resource has which column, and in which order resources are named.
+"""Assigns each resource name, such as `nvidia.com/gpu`, its column in the tables of amounts.
 
 Columns 0, 1 and 2 are always cpu, memory and pods. Any other resource gets the next free column when it is first seen.
 A resource that some node has offered keeps its column for the life of the process. Other resources lose their columns
-when `cache.sums.resource_names` finds them unused. Tables that hold amounts register here, and grow with the space
-(docs/design.md#tables).
+when `cache.sums.resource_names` finds them unused. Each table of amounts registers with the `Space`, and grows when a
+column is added (docs/design.md#tables).
 """
 
 from collections.abc import Callable, Collection, Iterable
@@ -15,13 +15,15 @@ MEMORY: Final = 1
 PODS: Final = 2
 FIRST = ("cpu", "memory", "pods")
 MOST_UNOFFERED = 32
-"""The most columns for resources that are requested but that no node offers. Each column costs memory in every table,
-and a user may request any name. Resources that nodes offer always get a column.
+"""The maximum number of columns for resources that are requested but that no node offers.
+
+The limit exists because a user may request any name, and each column costs memory in every table. Resources that nodes
+offer always get a column.
 """
 MOST_OF_ONE = 100
 """The most resource names that one object may have."""
 NO_COLUMN = "is offered by no node, and too many other resources are asked for already"
-"""The flaw of an object that is refused because of `MOST_UNOFFERED` contains this text."""
+"""Part of the error text for an object that is refused because it would exceed `MOST_UNOFFERED`."""
 
 
 class Space:
@@ -84,12 +86,13 @@ class Space:
         self.version += 1
 
     def _add(self, names: Iterable[str]) -> bool:
-        """Make the columns that are missing, in one step: each step copies all tables."""
+        """Add a column for each of `names` that has none, and return whether any was added."""
         new = [name for name in names if name not in self.index]
         if new:
             self.index.update(zip(new, count(self.width), strict=False))
             self.names += new
             self.version += 1
+            # Growing copies every table, so it is done once for all new columns.
             for grow in self._grow:
                 grow(self.width)
         return bool(new)

@@ -8,8 +8,9 @@ from sys import getsizeof
 from typing import Any
 
 ENTRY_BYTES = 160
-"""The bytes per entry above which a dict is shrunk. It is more than a dict uses just after growing, so that it does not
-alternately shrink and grow.
+"""A dict is shrunk if it takes more than this many bytes per entry.
+
+A dict that has just grown takes less, so it is not shrunk again at once.
 """
 
 SMALL_BYTES = 4096

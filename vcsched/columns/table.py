@@ -1,12 +1,12 @@
 """A table of growing numpy columns, with one row for each object.
 
-A column of amounts is `float64[width, capacity]`. Amounts stay integral in the resource's unit, so sums are exact. A
-column of numbers is one-dimensional. Each column also has memoryviews (`table.cells.<name>`), which read a single cell
-in 0.04 µs, against 0.14 µs through numpy. Arrays and memoryviews are replaced when a table grows, so never keep them:
-always ask the table (docs/design.md#tables).
+A column of amounts has one value per resource and row: `float64[resources, rows]`. Amounts are whole numbers in the
+resource's unit, so sums are exact. A column of numbers has one value per row. Each column also has memoryviews
+(`table.cells.<name>`), which read a single cell in 0.04 µs, against 0.14 µs through numpy. Arrays and memoryviews are
+replaced when a table grows, so never keep them: always ask the table (docs/design.md#tables).
 
-All float columns lie in one array, `block`. A placement can thus change thirty cells of a row by adding one `vector`,
-at the cost of changing two single cells.
+All float columns are slices of one array, `block`. Placing a pod changes about thirty cells of a row, and does so with
+one addition (see `Table.vector`), which costs as much as changing two single cells.
 
 By default, each column is contiguous in memory. That suits tables that are read as a whole, like the node table. With
 `BY_ROW`, each row is contiguous. That suits long tables that are read row by row.
@@ -99,7 +99,7 @@ class Table(Sums):
 
     @property
     def in_use(self) -> int:
-        """The number of rows in use; in an ordered table tombstones count too."""
+        """The number of rows in use. An ordered table never reuses a freed row, and counts its freed rows too."""
         return self.n - len(self._free)
 
     def new_row(self) -> int:
@@ -115,7 +115,7 @@ class Table(Sums):
         return row
 
     def free(self, row: int) -> None:
-        """Zero a row; it is given out again unless the table is ordered (then it stays a tombstone)."""
+        """Set all cells of a row to zero. `new_row` can then reuse the row, unless the table is ordered."""
         self.block[:, row] = 0.0
         for name in self._others:
             getattr(self, name)[row] = 0
@@ -123,7 +123,10 @@ class Table(Sums):
             self._free.append(row)
 
     def keep_rows(self, rows: npt.NDArray[np.intp]) -> None:
-        """Keep only these rows and renumber them 0, 1, …; for ordered tables, which have no free rows."""
+        """Compact the table: keep only `rows`, and renumber them 0, 1, 2 and so on.
+
+        Use this only on an ordered table.
+        """
         block = self._new_block(self.space.width, self.capacity)
         block[:, : len(rows)] = self.block[:, rows]
         self._lay_out(block, self.space.width)
@@ -155,9 +158,14 @@ class Table(Sums):
         return np.zeros((height, capacity + PAD))[:, :capacity]
 
     def _lay_out(self, block: FloatArray, width: int) -> None:
-        """Switch to another block and create all views of it."""
+        """Make `block` the storage of all float columns, and point each column's array and memoryviews at its slice.
+
+        `width` is the number of resources.
+        """
         self.block = block
-        """All float columns, [column, row]: those of `AMOUNTS` one after the other, then the float numbers."""
+        """All float columns in one array, indexed [column, row]. The `AMOUNTS` come first, each with one column per
+        resource. The float columns of `NUMBERS` follow.
+        """
         for place, name in enumerate(self.AMOUNTS):
             self._set(name, block[place * width : (place + 1) * width])
         for place, name in enumerate(self._floats, start=len(self.AMOUNTS) * width):

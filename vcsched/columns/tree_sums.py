@@ -14,11 +14,12 @@ EXACT = 2.0**53
 
 
 class TreeSums:
-    """For each row of a tree, the sum of its own amounts and those of its descendants.
+    """For each row of a tree, such as the queue tree, the sum of the row's own amounts and those of its descendants.
 
-    - `ways`: maps each row to a list of the row itself and its ancestors.
-    - `total` (float64[rows, C]): the sums.
-    - `of_all`: the sum over all rows, by column. An entry becomes NaN once it has been too large to be exact.
+    - `ways`: maps each row to its path up the tree: the row itself and its ancestors.
+    - `own`: each row's own amounts, as float64[resources, rows].
+    - `total`: the sums, as float64[rows, resources].
+    - `of_all`: the sum over all rows, by resource. An entry becomes NaN once it has been too large to be exact.
     """
 
     def __init__(self, ways: Mapping[int, Sequence[int]], own: FloatArray) -> None:
@@ -35,7 +36,10 @@ class TreeSums:
         return self._total[row * self._width + column]
 
     def update(self, rows: list[int], own: Cells) -> dict[int, None]:
-        """Update the sums from the current own amounts of `rows`. Return the rows whose sums have changed."""
+        """Update the sums after the own amounts of `rows` may have changed. `own[column][row]` is the current amount.
+
+        Return the rows whose sums have changed, as the keys of a dict.
+        """
         width, before, total = len(own), self._own, self._total
         above: dict[int, None] = {}
         for row in rows:

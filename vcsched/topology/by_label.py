@@ -1,4 +1,6 @@
-"""Builds the layout of a job from its annotations or from affinity to its own pods (docs/concepts/topology.md)."""
+"""Works out which pods of a job must share a domain, from topology annotations or from the job's affinity to its own
+pods (docs/concepts/topology.md).
+"""
 
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
@@ -24,14 +26,20 @@ class _Unusable(Exception):
 
 
 class LabelLayouts:
-    """Builds layouts on trees of node labels. `levels` are the configured levels, the widest first."""
+    """Builds the `GangLayout` of a job whose topology request names node labels, such as a rack label.
+
+    `levels` are the configured node labels that describe the network, the widest first.
+    """
 
     def __init__(self, cluster_state: ClusterState, levels: TreeKey) -> None:
         self._state = cluster_state
         self._levels = levels
 
     def annotated(self, job: Job) -> GangLayout:
-        """Return the layout that the annotations of the job's pods and group ask for."""
+        """Return the topology constraints that the annotations of the job's pods and PodGroup ask for.
+
+        If the annotations are invalid, the result has no constraints, and its `flaw` says why.
+        """
         group = job.obj.metadata.annotations if job.obj is not None else {}
         requests = {task: request_of(task.pod.metadata.annotations, group) for task in job.tasks.values()}
         if job.stages is not None and job.stages.is_exclusive:
@@ -42,7 +50,11 @@ class LabelLayouts:
             return GangLayout(GangPart("", list(requests), None), flaw=str(error))
 
     def implied(self, job: Job) -> GangLayout | None:
-        """Return a layout if every pod has required pod affinity to the gang's own pods over one label, else None."""
+        """Return the topology constraint that follows from a job's required pod affinity to its own pods.
+
+        If all pods have such an affinity with the same `topologyKey`, the whole gang must be in one domain of that key.
+        Otherwise return None.
+        """
         shared: set[str] | None = None
         for task in job.tasks.values():
             if task.form.spec.affinity is None:
@@ -78,7 +90,11 @@ class LabelLayouts:
         return gang
 
     def _podset(self, requests: Requests, key: TreeKey | None) -> GangPart:
-        """Return the `GangPart`, with its segments, for the pods of one Kueue pod set, or for those without one."""
+        """Return the `GangPart` for the pods of one Kueue pod set, divided into segments if the pods ask for them.
+
+        The pods that have no pod set topology are treated as one more pod set. `key` has the node labels of the gang's
+        topology tree, or is None if the gang as a whole asks for no topology.
+        """
         first, request = next(iter(requests.items()))
         key = key or self._tree_key(_inner(list(dict.fromkeys(requests.values()))))
         name = request.podset_group or _role(first)
@@ -107,11 +123,11 @@ class LabelLayouts:
         return podset
 
     def _tree_key(self, asked: list[Levels]) -> TreeKey:
-        """Return the node labels, widest level first, of a tree that serves these topology requests.
+        """Choose the node labels, widest level first, of a topology tree that has every level that `asked` names.
 
-        If the configured levels include every requested label, return the configured levels. Otherwise the first
-        request's required label is the widest level. Among the other labels, a label with fewer distinct values is
-        wider.
+        If the configured levels include every requested label, return the configured levels. Otherwise order the
+        requested labels: the required label of `asked[0]` is the widest level, and of the other labels, those with
+        fewer distinct values are wider.
         """
         labels = list(dict.fromkeys([label for levels in asked for label in levels if label]))
         if all(label in self._levels for label in labels):
@@ -137,9 +153,10 @@ def _role(task: Task) -> str:
 
 
 def _in_own_domain(task: Task, request: PodRequest) -> PodRequest:
-    """Apply the exclusive-topology annotation of a JobSet or LeaderWorkerSet to a pod's topology request.
+    """Return a pod's topology request, extended by the exclusive-topology annotation of a JobSet or LeaderWorkerSet.
 
-    All pods of a replica then share a domain, because the operator sends them to the domain of the replica's first pod.
+    With that annotation, the operator sends all pods of a replica to the domain of the replica's first pod. The
+    returned request therefore requires one domain for the whole replica.
     """
     meta = task.pod.metadata
     level = meta.annotations.get(keys.JOBSET_EXCLUSIVE) or meta.annotations.get(keys.LWS_EXCLUSIVE)

@@ -1,7 +1,8 @@
-"""Layouts: the groups of a job's pods that each belong in one domain.
+"""The layout of a job: which groups of its pods must each be in one topology domain.
 
-Every way to ask for a topology ends in the same value. The whole gang is a `GangPart`. It may consist of sub-groups or
-of Kueue's pod sets, and these of segments. Each part may have a `Constraint`.
+All topology requests (`networkTopology`, annotations and pod affinity) are converted to a `GangLayout`, which is a tree
+of `GangPart`s. The root is the whole gang. Below it may be sub-groups or Kueue's pod sets, and below those, segments.
+Each part may have a `Constraint`.
 """
 
 from collections.abc import Hashable, Iterator
@@ -20,13 +21,15 @@ _PLACED: Final = frozenset({*HOLDING, PIPELINED})
 
 
 class Constraint:
-    """The requirement that some pods share one topology domain.
+    """The requirement or preference that some pods share one topology domain. A higher tier has wider domains.
 
+    - `tree`, `key`: the tree of domains, and the key under which that tree is cached.
     - `limit`: the highest allowed tier. For a mere preference, this is the root's tier.
     - `first`: the first tier to try. Higher tiers follow.
     - `label`: the node label of a required level.
-    - `by_label`: whether the request came from an annotation, and not from `networkTopology`.
-    - `tier_name`: if set, it selects the allowed domains, and `limit` is the highest tier among these domains.
+    - `by_label`: whether the request came from an annotation or from pod affinity, and not from `networkTopology`.
+    - `tier_name`: the request's `highestTierName`, if any. The name then selects the allowed domains (see
+      `DomainTree.within_named`), and `limit` is the highest tier among them.
     """
 
     def __init__(
@@ -67,7 +70,7 @@ class Constraint:
 
     @property
     def level(self) -> str:
-        """What messages call a domain at the limit, such as "rack"."""
+        """The word that messages use for a domain of the highest allowed tier, such as "rack"."""
         return self.tier_name or self.tree.tier_name(self.limit) or f"HyperNode of tier {self.limit}"
 
     def name_of(self, domain: Domain) -> str:
@@ -85,13 +88,15 @@ class Constraint:
 
 
 class GangPart:
-    """A group of a job's pods, of any status, with their topology constraint.
+    """A whole gang, or one of its sub-groups, pod sets or segments: a group of pods with their topology constraint.
 
     - `title`: the group's name in messages. It is "" for the whole gang.
+    - `tasks`: the group's pods, of any status.
     - `parts`: the smaller groups into which the pods are divided.
     - `sub`: the sub-job, if the group is a sub-group with a minimum of its own.
     - `is_segment`: whether the group's pending pods must start together.
-    - `beside`: pods of other jobs that must be in the same domain as the group.
+    - `beside`: pods of other jobs that must be in the same domain as the group, such as those of a Deployment's other
+      revisions.
     """
 
     def __init__(self, title: str, tasks: list[Task], constraint: Constraint | None) -> None:
@@ -119,7 +124,8 @@ class GangPart:
         return [task.node.row for task in tasks if task.node is not None and task.status in _PLACED]
 
     def home(self) -> Domain | None:
-        """Return the lowest domain that contains the placed pods, or None without such pods or a constraint.
+        """Return the smallest domain that contains all placed pods of this group. Return None if no pod is placed, or
+        if the group has no constraint.
 
         The domain is derived from the pods and never stored, so it survives a restart and follows changes of the tree.
         """

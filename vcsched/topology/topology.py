@@ -1,4 +1,6 @@
-"""`ssn.topology`: the trees of domains, and the layout of each job that asks for a topology."""
+"""`ssn.topology`: the trees of network domains, and each job's layout, which says which of its pods must share a
+domain.
+"""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
@@ -35,7 +37,10 @@ def asks_for_topology(job: Job) -> bool:
 
 
 class Topology:
-    """The topology of one session. A layout is built when it is first asked for, and lasts until the session ends."""
+    """The network topology as one session sees it: the tree of domains, and the topology constraints of each job.
+
+    A job's constraints (its `GangLayout`) are built on first use, and cached until the session ends.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -49,12 +54,14 @@ class Topology:
 
     @property
     def key(self) -> TreeKey:
-        """The key under which `tree` is cached: `HYPERNODES` if there are any, or else the configured levels."""
+        """The key under which `tree` is cached: `HYPERNODES` if the cluster has HyperNodes, and otherwise `levels`."""
         return HYPERNODES if self._ssn.cluster_state.domains.hypernodes else self.levels
 
     @property
     def tree(self) -> DomainTree:
-        """The tree to which `networkTopology` refers: that of the HyperNodes or, if there are none, of the levels."""
+        """The tree of domains to which a job's `networkTopology` refers. It is built from the HyperNodes or, if the
+        cluster has none, from the node labels in `levels`.
+        """
         return self._ssn.cluster_state.domains.tree(self.key)
 
     @property
@@ -64,8 +71,11 @@ class Topology:
 
     @property
     def follows_gradients(self) -> bool:
-        """Whether jobs with a `networkTopology` are placed by Volcano's search, which tries every domain that a plugin
-        lists. That is so under `volcanoTopology`, and with a custom plugin that lists domains."""
+        """Whether jobs with a `networkTopology` are placed by Volcano's search, instead of vcsched's own domain search.
+
+        Volcano's search tries every domain in the lists ("gradients") that a plugin returns for the job. It is used
+        with the switch `volcanoTopology`, and when a custom plugin provides those lists.
+        """
         listing = self._ssn.gradient_for_job.registered
         return self._ssn.compat.volcano_topology or (bool(listing) and listing[0].plugin != PLUGIN)
 
@@ -80,7 +90,10 @@ class Topology:
     # ------------------------------------------------------------------ layouts
 
     def layout(self, job: Job) -> GangLayout | None:
-        """Return the job's layout if it has a constraint that the domain search enforces, otherwise None."""
+        """Return the topology constraints that vcsched's own domain search enforces for a job.
+
+        Return None if the job has no effective constraint, or if Volcano's search places it (see `follows_gradients`).
+        """
         layout = self.request(job)
         if layout is None or not layout.constrains or (self.follows_gradients and has_network_topology(job)):
             return None
@@ -121,7 +134,7 @@ class Topology:
         return layout
 
     def plain(self, job: Job) -> GangLayout:
-        """Return the layout of a job without constraints: the gang and its sub-groups."""
+        """Return a layout that only divides a job into its sub-groups, and has no topology constraints."""
         gang = GangPart("", list(job.tasks.values()), None)
         for sub in list(job.subjobs.values()) if job.policies else []:
             title = f"sub-group {sub.key.removeprefix(job.key + '/')}" if sub.policy else "the pods of no sub-group"
@@ -148,7 +161,10 @@ class Topology:
         return GangLayout(gang, ignored=unresolved)
 
     def _constraint(self, job: Job, asked: NetworkTopology | None, limit: int) -> Constraint:
-        """Return the constraint for a `networkTopology` with this limit. A soft one inherits the job's tier name."""
+        """Return the `Constraint` for the `networkTopology` in `asked`, whose highest allowed tier is `limit`.
+
+        A sub-group in soft mode inherits the `highestTierName` of its job.
+        """
         hard = job.topology if asked is not None and asked.mode == "soft" else asked
         is_by_name = hard is not None and hard.mode != "soft" and hard.highest_tier_allowed is None
         name = hard.highest_tier_name if hard is not None and is_by_name else ""
@@ -163,8 +179,11 @@ class Topology:
         return f"a hard networkTopology needs HyperNodes, or nodes with the labels in {PLUGIN}'s levels; there are none"
 
     def tier_limit(self, job: Job, asked: NetworkTopology | None) -> int | None:
-        """Return the highest tier that a `networkTopology` of a job or of one of its sub-groups allows, or None if it
-        names no known tier. The soft mode allows what the job allows (spec 07 §4.4)."""
+        """Return the highest tier that `asked` allows, or None if it names no known tier.
+
+        `asked` is the `networkTopology` of the job or of one of its sub-groups. In soft mode, the result is the job's
+        hard limit if the job has one, and otherwise the root's tier (spec 07 §4.4).
+        """
         if asked is None:
             return None
         if asked.mode == "soft":
@@ -213,10 +232,11 @@ class Topology:
     # ------------------------------------------------------------------ the domains that jobs hold
 
     def locate(self, job: Job) -> None:
-        """Set `allocated_hypernode` on a job and its sub-jobs, from the nodes that their pods are on (spec 07 §4.5).
+        """Set `allocated_hypernode` on a job and its sub-jobs to the smallest domain that contains their pods
+        (spec 07 §4.5).
 
-        This applies only to a job with a `networkTopology`. Under Volcano's search this is done once per session, and
-        later placements widen the result.
+        A job without a `networkTopology` is left unchanged. If Volcano's search is in use, only the first call for a
+        job in a session has an effect, because that search updates the field itself as it places pods.
         """
         if not has_network_topology(job) or job in self._located:
             return
@@ -231,7 +251,10 @@ class Topology:
         job.allocated_hypernode = name
 
     def running_domain(self, sub: SubJob) -> str:
-        """Return the lowest domain that contains both the domain that a sub-job holds and its newly assigned nodes."""
+        """Return the name of the smallest domain that contains a sub-job, including its tentative placements.
+
+        That domain covers the sub-job's `allocated_hypernode`, and the nodes of its allocated and pipelined pods.
+        """
         tree = self.tree
         placed = tree.containing(_rows(sub.tasks.values(), (ALLOCATED, PIPELINED)))
         return tree.common_ancestor(sub.allocated_hypernode, placed.name if placed is not None else "")

@@ -1,8 +1,9 @@
-"""The best node for a pod shape, kept up to date with one dictionary lookup per placement.
+"""Keeps track of the best node for one pod shape, while pods of that shape are placed one after another.
 
-While pods of one shape are placed, only the best node's row is needed, and a placement changes the value of one row.
-That value depends on a few cells of the row, so it is cached with those cells as the key (see `memo`). Cells that only
-filters read, such as the number of pods, key a separate cache: they decide whether the node is feasible, not its score.
+Each placement changes the score of only one node. That score depends on a few cells of the node's row, such as its idle
+CPU, so it is cached with the values of those cells as the key (see `memo`). Updating the node then usually takes only
+dictionary lookups. Filter results have a separate cache, so that cells which only filters read, such as the number of
+pods, are not part of a score's key.
 """
 
 from collections.abc import Callable, Iterable
@@ -30,7 +31,9 @@ _LIMIT = 8_000  # cached values per shape, which bounds the memory in clusters w
 
 
 class Sources(NamedTuple):
-    """The inputs of a row's value: the request that must fit, and the cells that filters and scores read."""
+    """What a node's value in `TopRows` depends on: the pod's request, which must fit the node, and the cells of the
+    node table that the filters and the scores read.
+    """
 
     request: Request
     filters: Footprint
@@ -53,10 +56,10 @@ class Evaluator(Protocol):
 
 
 class TopRows:
-    """The value of each node row for one shape.
+    """Tracks which nodes are best for one shape. It stores a value for each node row.
 
-    The value is the row's total score if the task fits the node's idle resources, and otherwise NEVER. `move` uses two
-    caches:
+    The value is the node's total score if the pod fits the node's idle resources and passes the cached filters.
+    Otherwise it is `NEVER`. `move` updates the values with the help of two caches:
 
     - Refusals, keyed by the row's `Evaluator.kind` and the table cells that the filters read.
     - Total scores, keyed by the row's `Evaluator.kind` and the table cells that the scores read.
@@ -122,15 +125,15 @@ class TopRows:
         ask: Ask,
         refused: memoryview[bool] | None = None,  # by row: refused even when the node is empty
     ) -> bool:
-        """Update the rows whose free resources changed, calling `evaluator` only for values that are not cached.
+        """Update the values of `rows`, whose free resources have changed. `evaluator` is called only on a cache miss.
 
-        Return False, with only some rows updated, if so many values are missing that a numpy pass is cheaper. Every
-        False allows one more cache miss in later calls, so a shape that is placed often still fills its cache.
+        Return True on success. Return False, with only some rows updated, if so many scores are not cached that the
+        caller should recompute all nodes with numpy instead.
         """
         if refused is not None:
             rows = [row for row in rows if not refused[row]]
         if self._seen is not cluster.nodes.cells.idle:
-            self._look(cluster)
+            self._fetch_columns(cluster)
         needs, kinds, read, weighed = self._needs, self._kinds, self._read_by_filters, self._read_by_scores
         verdicts, totals = self._verdicts, self._totals
         missed: dict[tuple[float, ...], list[int]] = {}
@@ -153,6 +156,8 @@ class TopRows:
                     if total is None:
                         missed.setdefault(key, []).append(row)
                         if len(missed) > _FREE_MISSES + self._credit:
+                            # Allow one more miss next time. Otherwise a shape that is placed often might never fill its
+                            # cache.
                             self._credit += 1
                             return False
                         continue
@@ -167,8 +172,8 @@ class TopRows:
                     self.put(row, now)
         return True
 
-    def _look(self, cluster: Cluster) -> None:
-        """Look up the table columns that `move` reads, and reset each row's kind (see `Evaluator.kind`).
+    def _fetch_columns(self, cluster: Cluster) -> None:
+        """Fetch the columns of the node table that `move` reads, and forget each row's cached `Evaluator.kind`.
 
         This is needed after `set`, and after the node table has grown.
         """

@@ -1,7 +1,7 @@
-"""Evaluates a rule that reads free resources once for each group of nodes with equal numbers.
+"""Lets a filter or score run once for each group of nodes whose cells in the node table are equal.
 
-Only cells of the node table can be read this way. A rule that reads more, such as the pods on a node, a label or the
-row, gets `NeedsRows` and is then called for all rows.
+This works only for a filter or score that reads nothing but those cells, such as free resources. If it reads a label,
+the node's pods or the row number, `NeedsRows` is raised, and the caller runs it again on all nodes.
 """
 
 from typing import TYPE_CHECKING, Any, NoReturn, override

@@ -1,4 +1,6 @@
-"""Upper bounds on how many equal pods fit each topology domain, so that a domain that is too small needs no trial."""
+"""Upper bounds on how many equal pods fit each topology domain. They rule out domains that are too small, without a dry
+run.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -18,11 +20,11 @@ if TYPE_CHECKING:
 
 @mypyc_attr(weakrefs=True)
 class DomainSlots:
-    """Cache of how many more pods with one request fit each node and each domain of a topology tree.
+    """Cache of how many more pods with one request fit each node (`by_row`) and each topology domain (`by_domain`).
 
-    Only nodes that the `NodePart`'s filters accept are counted. The values, `by_row` and `by_domain`, are computed
-    again when any node's free resources, the node part or the tree have changed. Jobs that are blocked on the same
-    bound share one instance, which lives while one of them is blocked.
+    Nodes that `part` refuses, for example for a taint or a node selector, count as 0. The counts are recomputed when a
+    node's free resources, the results in `part` or the tree have changed. Blocked jobs that need the same counts share
+    one instance, which lives while one of these jobs is blocked.
     """
 
     def __init__(self, cluster_state: ClusterState, key: TreeKey, request: Request, part: NodePart) -> None:
@@ -34,9 +36,10 @@ class DomainSlots:
         self.by_domain: FloatArray = np.zeros(0)
 
     def refresh(self) -> None:
-        """Bring the slot counts up to date.
+        """Bring `by_row` and `by_domain` up to date.
 
-        After a node has changed, the counts ignore filters until a search runs the filters again.
+        If a Node object has changed since the filters last ran, their results are ignored, so the counts may be too
+        high.
         """
         state, part = self._state, self._part
         seen = state.room_log.position, part.changed, state.domains.version
@@ -51,12 +54,12 @@ class DomainSlots:
         self.by_domain = self.tree.sums(self.by_row)
 
     def most(self, tier: int, is_exact: bool) -> float:
-        """Return the slots of the best domain up to a tier; see `DomainTree.within`."""
+        """Return the most pods that fit into any one domain up to this tier. See `DomainTree.within` for `is_exact`."""
         self.refresh()
         return float(self.by_domain[self.tree.within(tier, is_exact=is_exact)].max(initial=0.0))
 
     def of(self, name: str) -> float:
-        """Return the slots of one domain, or infinity if it no longer exists."""
+        """Return how many more pods fit the domain with this name, or infinity if the domain no longer exists."""
         self.refresh()
         domain = self.tree.by_name.get(name)
         return float(np.inf if domain is None else self.by_domain[domain.index])

@@ -1,7 +1,7 @@
-"""Why nodes do not take a task, read from the cached columns of its shape in plugin order.
+"""Works out why nodes refuse a task, from the cached filter results of the task's shape.
 
-A node is counted under the first plugin that refuses it, with that plugin's reasons up to the first one that eviction
-cannot resolve (spec 03 §7.6).
+A node is counted under the first plugin that refuses it. That plugin may give several reasons. They are reported in
+order, up to and including the first one that eviction cannot resolve (spec 03 §7.6).
 """
 
 from collections.abc import Iterable
@@ -24,8 +24,12 @@ if TYPE_CHECKING:
 
 
 def tolerable(cluster_state: ClusterState, state: ShapeState, *, room: bool) -> BoolArray:
-    """Return bool[n]: the rows that no filter refuses as unresolvable or with an error, so that eviction could help.
-    Job filters are ignored, because they can only refuse as unschedulable."""
+    """Return a mask of the nodes where evicting pods could help a shape: no filter refuses them as unresolvable or with
+    an error.
+
+    With `room`, a node must also have enough free resources. Filters with `reads="job"` are ignored, because their
+    refusals are never unresolvable.
+    """
     fits = cluster_state.nodes.alive[: state.n].copy()
     if room:
         fits &= state.future_ok
@@ -43,8 +47,11 @@ def tolerable(cluster_state: ClusterState, state: ShapeState, *, room: bool) -> 
 
 @dataclass(slots=True)
 class Openable:
-    """Cached result of `tolerable` for one shape, as ascending rows. It is valid while `NodePart.changed` equals
-    `changed`; -1 means that it depends on more than the node objects and is never reused."""
+    """The cached nodes where evicting pods could help one shape (see `tolerable`), as ascending `rows`.
+
+    The entry is valid while `changed` equals the shape's `NodePart.changed`. `changed` is -1 if the result depends on
+    more than the Node objects, and such an entry is never reused.
+    """
 
     rows: IntArray
     changed: int
@@ -61,7 +68,10 @@ def openable(cluster_state: ClusterState, state: ShapeState) -> Openable:
 
 
 def record(cluster_state: ClusterState, state: ShapeState, *, room: bool, rows: IntArray | None) -> FitRecord:
-    """Count the reasons why all nodes, or `rows`, refuse the shape. `room` includes insufficient resources."""
+    """Count, by reason, the nodes that refuse a shape. Only `rows` are examined, or all nodes if `rows` is None.
+
+    With `room`, a lack of free resources counts as a reason too.
+    """
     nodes, n = cluster_state.nodes, state.n
     examined = nodes.alive[:n] if rows is None else only(nodes.alive[:n], rows)
     short = examined & ~state.future_ok if room else np.zeros(n, dtype=np.bool_)
@@ -87,9 +97,10 @@ def record(cluster_state: ClusterState, state: ShapeState, *, room: bool, rows: 
 
 
 def _refusing(filters: list[FilterColumn], waiting: BoolArray, unresolvable: BoolArray | None = None) -> dict[str, int]:
-    """Count the rows in `waiting` by the reason for which these filters refuse them.
+    """Return how many of the nodes in the mask `waiting` these filters refuse, by reason.
 
-    Refused rows are cleared in `waiting`, and set in `unresolvable` if eviction cannot help.
+    Both masks are modified: a refused node is cleared in `waiting`, and is set in `unresolvable` if eviction cannot
+    help.
     """
     counts: dict[str, int] = {}
     for columns in _by_plugin(filters):
@@ -109,7 +120,10 @@ def _refusing(filters: list[FilterColumn], waiting: BoolArray, unresolvable: Boo
 
 
 def _lacking(cluster_state: ClusterState, items: Iterable[tuple[int, float]], short: BoolArray) -> dict[str, int]:
-    """Count the rows in `short` by the first of these amounts that each lacks. Modifies `short`."""
+    """Count the nodes in the mask `short` by the first resource that each has too little of, as "Insufficient cpu".
+
+    `items` are the pod's (resource column, amount) pairs, in the order in which to check them. `short` is modified.
+    """
     counts: dict[str, int] = {}
     left = int(np.count_nonzero(short))
     for resource, amount in items:
@@ -127,14 +141,18 @@ def _most_first(counts: dict[str, int]) -> dict[str, int]:
 
 
 def passes(state: ShapeState, row: int) -> bool:
-    """Return whether a row will have free resources for the shape and passes all filters."""
+    """Return whether a node passes all filters for a shape, and has enough free resources once terminating pods are
+    gone.
+    """
     live = state.live.refused
     return bool(state.future_ok[row] and not state.summary.refused[row] and (live is None or not live[row]))
 
 
 def at(ask: Ask, state: ShapeState, row: int, *, room: bool, skip_pods: bool) -> list[tuple[int, str]]:
-    """Return the (code, reason) pairs of the first plugin that refuses a row. `skip_pods` ignores filters that read
-    other pods."""
+    """Return the (status code, reason) pairs of the first plugin that refuses one node, or an empty list if none does.
+
+    With `room`, a lack of free resources is checked first. `skip_pods` ignores filters that read other pods.
+    """
     if room and not state.future_ok[row]:
         return [(UNSCHEDULABLE, f"{INSUFFICIENT}{_short(state.cluster_state, state, row)}")]
     filters = state.filters
@@ -164,7 +182,9 @@ def only(mask: BoolArray, rows: IntArray) -> BoolArray:
 
 
 def _short(cluster_state: ClusterState, state: ShapeState, row: int) -> str:
-    """Return the name of the first resource that a row has too little of, or ""."""
+    """Return the name of the first requested resource that a node has too little of, or "" if the
+    shape's request fits.
+    """
     future = cluster_state.nodes.cells.future
     for resource, amount in state.shape.request.items:
         if future[resource][row] <= amount - EPSILON:

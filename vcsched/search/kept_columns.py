@@ -1,8 +1,8 @@
 """Cached columns: the result of one filter or one score on every node, for one shape.
 
-A column is computed for all rows at once and then updated for the rows that changed (docs/design.md#shapes). Its owner,
-which is a node, room or live part, decides when. A column with `by_sample` set has one value for each group of equal
-nodes (`distinct_nodes`) until `lay_out` expands it to rows.
+A column is computed for all nodes at once, and later updated for the nodes that changed (docs/design.md#shapes). The
+`NodePart`, `RoomPart` or `LivePart` that owns the column decides when. While `by_sample` is set, a column has one value
+for each group of equal nodes (see `distinct_nodes`). `lay_out` expands it to one value for each node.
 """
 
 from collections.abc import Callable, Iterable
@@ -49,18 +49,23 @@ class FilterColumn:
         self.by_sample = False
 
     def is_stale(self, ask: Ask) -> bool:
-        """Return whether the filter has a version that differs from the one stored by `note`."""
+        """Return whether the filter's `version` function now gives another value than the one that `note` stored.
+
+        A filter without such a function is never stale.
+        """
         version = self.filter.version
         return version is not None and bool(version(ask) != self.version)
 
     def note(self, ask: Ask) -> None:
-        """Store the filter's current version as that of the column."""
+        """Store what the filter's `version` function now returns, so that `is_stale` can detect a later change."""
         if self.filter.version is not None:
             self.version = self.filter.version(ask)
 
     def compute_room(self, ask: Ask, distinct: DistinctNodes, nodes: Nodes) -> None:
-        """Run the filter on one node of each group of equal nodes, or on all nodes if it reads more than table
-        cells.
+        """Compute the column of a filter that reads free resources.
+
+        The filter runs once for each group of equal nodes in `distinct`. If it reads more than cells of the node table,
+        it runs on all `nodes` instead.
         """
         try:
             self.compute(ask, distinct)
@@ -75,7 +80,10 @@ class FilterColumn:
             self._set(self.codes[of], self.reasons[of])
 
     def compute_live(self, ask: Ask, nodes: Nodes) -> bool:
-        """Compute all rows, unless the filter has a version that has not changed. Returns whether it was computed."""
+        """Run the filter on all `nodes`, and return whether it ran.
+
+        It is skipped if it has a `version` function whose result is unchanged since the last run.
+        """
         if self.filter.version is not None and not self.is_stale(ask) and len(self.codes) == nodes.k:
             return False
         self.compute(ask, nodes)
@@ -100,7 +108,9 @@ class FilterColumn:
 
 
 class ScoreColumn:
-    """The cached values of one score for one shape, by row. They are raw values if the score is normalised."""
+    """The cached values of one score for one shape, by node row. A score with a `normalise` function is stored before
+    normalisation.
+    """
 
     __slots__ = ("batch", "by_sample", "cells", "constant", "score", "values", "vector", "version")
 
@@ -119,7 +129,7 @@ class ScoreColumn:
 
     def compute(self, ask: Ask, nodes: Nodes, alive: BoolArray) -> None:
         """Run the score on `nodes` and replace the column with the result."""
-        values = self._asked(ask, nodes)
+        values = self._run_score(ask, nodes)
         if self.score.version is not None:
             self.version = self.score.version(ask)
         self.set(values if values.shape == (nodes.k,) else np.full(nodes.k, values))
@@ -127,22 +137,29 @@ class ScoreColumn:
         self.settle(ask, alive)
 
     def compute_some(self, ask: Ask, nodes: Nodes, n: int) -> None:
-        """Compute the score for some of the `n` rows. The values of the other rows may be lost."""
+        """Compute the score only for `nodes`, out of a table of `n` rows. The cached values of the other rows may be
+        lost.
+        """
         if self.by_sample or len(self.values) != n:
             self.set(np.zeros(n))
             self.by_sample = False
         if nodes.k:  # scores are never called without nodes
-            self.values[nodes.rows] = self._asked(ask, nodes)
+            self.values[nodes.rows] = self._run_score(ask, nodes)
 
-    def _asked(self, ask: Ask, nodes: Nodes) -> FloatArray:
-        """Call the score and return a copy of its result, which could be a table column. Raises ValueError for NaN."""
+    def _run_score(self, ask: Ask, nodes: Nodes) -> FloatArray:
+        """Run the score on `nodes`, and return the values as a new array. Raises `PluginError` if one is NaN."""
+        # A copy, because the score may return a column of the node table itself.
         values = np.array(self.vector(ask, nodes), dtype=np.float64)
         if np.count_nonzero(np.isnan(values)):
             raise PluginError(self.score.plugin, "it gave a score that is not a number")
         return values
 
     def compute_room(self, ask: Ask, distinct: DistinctNodes, nodes: Nodes, alive: BoolArray) -> None:
-        """Run the score on one node of each group of equal nodes, or on all nodes if it reads more than table cells."""
+        """Compute the column of a score that reads free resources.
+
+        The score runs once for each group of equal nodes in `distinct`. If it reads more than cells of the node table,
+        it runs on all `nodes` instead.
+        """
         try:
             self.compute(ask, distinct, distinct.living)
             self.by_sample = True
@@ -161,15 +178,19 @@ class ScoreColumn:
             self.set(self.values[of])
 
     def is_stale(self, ask: Ask) -> bool:
-        """Return whether the score has a version that has changed since the column was computed."""
+        """Return whether the score's `version` function now gives another value than when the column was computed.
+
+        A score without such a function is never stale.
+        """
         version = self.score.version
         return version is not None and bool(version(ask) != self.version)
 
     def settle(self, ask: Ask, alive: BoolArray) -> None:
-        """Set `constant` if all (raw) values are equal, since then every set of candidates gets the same score.
+        """Check whether all nodes have the same score. Set `constant` to that score, normalised, or to None if they
+        differ.
 
-        A score with `reads="room"` that is not normalised is skipped: its values are seldom equal, and `constant` would
-        not be used.
+        A constant score need not be normalised again for each set of candidate nodes. A score with `reads="room"` and
+        no `normalise` function is not checked, because nothing would use its `constant`.
         """
         normalise = self.score.normalise
         if normalise is None and self.score.reads == "room":
@@ -183,8 +204,10 @@ class ScoreColumn:
             self.constant = float(raw[0] if normalise is None else normalise(ask, raw[:1])[0])
 
     def on_candidates(self, ask: Ask, nodes: Nodes) -> Any:
-        """Return the scores of these candidates, normalised among them: an array, or a float if all are equal. A cached
-        column must be by row and up to date."""
+        """Return the scores of the candidate `nodes`, normalised among them: an array, or a float if all are equal.
+
+        If the score reads the node or its free resources, the column must be up to date and have one value per node.
+        """
         rule = self.score
         if rule.reads in ("node", "room"):
             if rule.normalise is None:
@@ -193,30 +216,39 @@ class ScoreColumn:
         if rule.reads == "pods" and rule.version is not None:
             version, n = rule.version(ask), nodes.table.n
             if version is None or version != self.version or len(self.values) != n:
-                self.set(self._asked(ask, Nodes(nodes.cluster, slice(0, n), n)))
+                self.set(self._run_score(ask, Nodes(nodes.cluster, slice(0, n), n)))
                 self.version = version
             raw = self.values[nodes.rows]
         else:
-            raw = self._asked(ask, nodes)
+            raw = self._run_score(ask, nodes)
         return rule.normalise(ask, raw) if rule.normalise is not None else raw
 
     def contribution(self, row: int) -> float:
-        """Return what the score adds to one row's total. A normalised score adds its `constant`, or 0 if it has
-        none."""
+        """Return what this score adds to one node's cached total score.
+
+        A normalised score depends on the other candidate nodes, so it adds 0 here, unless it is the same on all nodes.
+        """
         if self.score.normalise is None:
             return self.cells[row]
         return self.constant or 0.0
 
     def contributions(self, *, by_sample: bool) -> Any:
-        """Return what the score adds to the total of each sample or row: an array, or a float if all are equal."""
+        """Return what this score adds to the cached total score of every node: an array, or a float if it is the same
+        for all.
+
+        With `by_sample`, the array has one value for each group of equal nodes.
+        """
         if self.score.normalise is None and self.by_sample == by_sample:
             return self.values
         return self.constant or 0.0
 
 
 def added_up(n: int, values_of: Iterable[tuple[ScoreColumn, Any]]) -> FloatArray:
-    """Return the sum of (score, values) pairs over `n` rows. Batch scores are summed separately and added last, which
-    fixes the rounding."""
+    """Return the total score of each of `n` nodes. `values_of` pairs each score with its values on these nodes.
+
+    Scores from `batch_node_order` are summed separately and added last, so that floating-point rounding is always the
+    same.
+    """
     order = batch = np.zeros(n)
     for score, values in values_of:
         if score.batch:
@@ -227,7 +259,7 @@ def added_up(n: int, values_of: Iterable[tuple[ScoreColumn, Any]]) -> FloatArray
 
 
 def total_at(row: int, scores: Iterable[ScoreColumn]) -> float:
-    """Return the sum of the cached scores of one row, rounded as in `added_up`."""
+    """Return the sum of the cached scores of one node. It adds in the same order as `added_up`, so both round alike."""
     order = batch = 0.0
     for score in scores:
         if score.batch:
@@ -238,5 +270,7 @@ def total_at(row: int, scores: Iterable[ScoreColumn]) -> float:
 
 
 def summed(ask: Ask, nodes: Nodes, scores: Iterable[ScoreColumn]) -> FloatArray:
-    """Return the total scores of these candidates, normalised among them."""
+    """Return the total score of each of the candidate `nodes`. Scores that are normalised are normalised among these
+    nodes.
+    """
     return added_up(nodes.k, [(score, score.on_candidates(ask, nodes)) for score in scores])

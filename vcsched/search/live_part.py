@@ -1,7 +1,8 @@
-"""The filters and scores of a shape that depend on more than one node's own state.
+"""The filters and scores of a shape that depend on more than one node's own state, such as pod affinity.
 
-Such a filter is recomputed for all rows unless its version is unchanged, and such a score is computed on the candidates
-of each search. A job filter reads one node at a time, so a single row of it can be recomputed.
+Such a filter runs on all nodes in each search, unless its `version` function shows that nothing has changed. Such a
+score is computed in each search, for the nodes that passed the filters. A filter with `reads="job"` judges each node
+independently, so it can also be run again for a single node.
 """
 
 from typing import TYPE_CHECKING
@@ -16,7 +17,10 @@ if TYPE_CHECKING:
 
 
 class LivePart:
-    """The columns of one shape whose rules read other pods, storage, the job, the candidates or undeclared state."""
+    """The results of one shape's filters and scores that depend on more than a node's own state.
+
+    They read other pods, storage, the job, the set of candidate nodes, or state that they have not declared.
+    """
 
     def __init__(self, filters: list[FilterColumn], scores: list[ScoreColumn]) -> None:
         self.filters = filters
@@ -40,7 +44,9 @@ class LivePart:
         return True
 
     def evaluate(self, ask: Ask, cluster_state: ClusterState, row: int) -> bool:
-        """Recompute the job filters for one row, and return whether any filter of this part refuses it."""
+        """Run the filters with `reads="job"` again for one node. Return whether any filter of this `LivePart` refuses
+        the node.
+        """
         if self.refused is None:
             return False
         for column in self.of_job:

@@ -1,9 +1,9 @@
-"""Caches the results of filters and scores for nodes with equal cells.
+"""Caches the results of filters and scores, so that nodes with equal free resources share one evaluation.
 
-A rule with `reads="room"` is a formula over a few cells of one row. The first time it runs, the cells that it reads are
-recorded, and from then on their values are the key of a cache. Clusters usually have few kinds of nodes and few sizes
-of pods, so most updates of a row are hits. A rule that reads more than cells, such as the pods on a node, is called
-every time.
+A filter or score with `reads="room"` is a formula over a few cells of a node's row. The first time it runs, the cells
+that it reads are recorded. From then on, the values of those cells are the key of a cache. Clusters usually have few
+kinds of nodes and few sizes of pods, so most lookups are hits. A filter or score that reads more than cells, such as
+the pods on a node, is called every time.
 """
 
 from collections.abc import Iterable
@@ -15,11 +15,18 @@ if TYPE_CHECKING:
     from vcsched.cache.sums.tables import Cluster, NodeSums
 
 Footprint = tuple[tuple[str, int], ...]
-"""(column of the node table, resource column or -1) pairs, in a fixed order."""
+"""The cells of a node's row that filters or scores read, in a fixed order.
+
+Each is a pair of a column name of the node table and a resource's column index. The index is -1 for a column that has
+just one number per node.
+"""
 
 
 def cells_of(table: NodeSums, footprint: Iterable[tuple[str, int]]) -> list[Any]:
-    """Return the table columns of a footprint, indexable by row. They are valid until the table grows."""
+    """Return a memoryview, indexed by node row, for each (column name, resource index) pair in `footprint`.
+
+    The views are valid until the table grows.
+    """
     named = [(getattr(table.cells, name), column) for name, column in footprint]
     return [columns[column] if column >= 0 else columns for columns, column in named]
 
@@ -83,8 +90,11 @@ class _NotingCell(Cell):
 
 
 class RoomMemo:
-    """Cache of rule results for one shape. Key: the values of the cells in `footprint`. Value: the rules' results. The
-    key contains all inputs, so entries never go stale; the cache is emptied when it has `limit` entries."""
+    """Cache of the results of one shape's filters, or of its scores, that read a node's free resources.
+
+    The key is the values of the table cells that they read, which `footprint` lists. The key contains all inputs, so
+    entries never go stale. The cache is emptied when it has `limit` entries.
+    """
 
     __slots__ = ("_cells", "_grown", "answers", "footprint", "is_noted", "limit")
 
@@ -97,12 +107,16 @@ class RoomMemo:
         self._grown: tuple[int, int] | None = None
 
     def note(self, read: set[tuple[str, int]]) -> None:
-        """Set the footprint to the cells that the rules read on their first row."""
+        """Set which table cells make up a cache key. `read` has the cells that the filters or scores read in their
+        first run.
+        """
         self.footprint, self.is_noted = tuple(sorted(read)), True
         self._grown = None
 
     def key(self, cluster: Cluster, row: int) -> tuple[Any, ...]:
-        """Return the cache key of a row: its values in the footprint's cells."""
+        """Return the cache key of a node: the current values of those of its table cells that the filters or scores
+        read.
+        """
         table = cluster.nodes
         grown = (table.capacity, table.space.width)
         if grown != self._grown:

@@ -1,7 +1,8 @@
-"""The filters and scores of a shape that read only the node object: taints, labels, cordon, images.
+"""The filters and scores of a shape that read only the Node object: taints, labels, cordon, images.
 
-They do not depend on a pod's request. Shapes therefore share one node part if the rules read the same of their forms
-(see `rules.shared_by`), and a new shape that differs only in its request reuses it.
+Their results do not depend on a pod's request, and are cached in a `NodePart`. Shapes share one `NodePart` if they are
+equal in the fields that these filters and scores read, such as tolerations (see `rules.shared_by`). For example, two
+shapes that differ only in their requests share one.
 """
 
 from collections.abc import Hashable
@@ -70,7 +71,9 @@ class NodePart:
         return self._at == self._cluster_state.node_log.position and self._epoch == self._cluster_state.epoch
 
     def stands(self, ask: Ask) -> bool:
-        """Return whether the columns are up to date: neither a node nor a rule's version has changed."""
+        """Return whether the cached results are up to date: no node has changed, and neither has the `version` of a
+        filter or score.
+        """
         return self.is_current and not any(column.is_stale(ask) for column in self.versioned)
 
     def _everything(self) -> tuple[Nodes, BoolArray]:
@@ -108,15 +111,22 @@ class NodePart:
 
 
 class NodeParts:
-    """Cache of node parts. Key: the rules, each with the part of the form that it reads, and the shape's exposure. An
-    entry is held weakly, and lives while a shape state uses it."""
+    """Cache of `NodePart`s, which lets shapes share the results of filters and scores that read only the Node object.
+
+    The key is those filters and scores, the pod's fields that each of them reads, and what the rules on node health
+    read of the pod (`Shape.exposure`). An entry is held weakly, and lives while a `ShapeState` uses it.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self.cluster_state = cluster_state
         self._kept: WeakValueDictionary[Hashable, NodePart] = WeakValueDictionary()
 
     def part(self, ask: Ask, filters: list[Filter], scores: list[tuple[Score, bool]]) -> NodePart:
-        """Return the up-to-date node part of a shape. `filters` and `scores` are its rules with `reads="node"`."""
+        """Return the up-to-date `NodePart` for the pod's shape, creating it if no equal one is cached.
+
+        `filters` and `scores` are those with `reads="node"` that apply to the shape. Each score is paired with whether
+        it is a batch score.
+        """
         rules = (tuple((f, _part(ask, f)) for f in filters), tuple((*pair, _part(ask, pair[0])) for pair in scores))
         name = rules, ask.shape.exposure
         part = self._kept.get(name)

@@ -91,11 +91,13 @@ class Nodes(NodeColumns[Any, Any, Any]):
         return self._rows
 
     def amounts(self, column: str) -> Any:
-        """Return a column of the node table that has an amount for each resource, indexable by resource name."""
+        """Return the values of these nodes in a column that has an amount per resource. Index the result by resource
+        name.
+        """
         return Columns(getattr(self._table, column), self._table.space.index, self._rows, self.k)
 
     def number(self, column: str) -> Any:
-        """Return a column of the node table that has one number a node."""
+        """Return the values of these nodes in a column of the node table that has a single number per node."""
         return getattr(self._table, column)[self._rows]
 
     # -- attributes of the node object (arrays only)

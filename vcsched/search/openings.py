@@ -1,11 +1,12 @@
-"""Free-slot bounds: how many pods of a shape fit a node set, so that blocked jobs are retried only when it can help.
+"""Upper bounds on how many pods of a shape fit a node set, so that a blocked job is retried only when it could start.
 
-A job whose pending pods have one shape is retried when the bound covers the pods it needs. For a job with several
-shapes the position of the free resources matters too, so it is retried whenever resources are freed for one of them.
-Bounds are updated from the change logs of the node table, at a cost proportional to the rows that changed.
+A job whose pending pods have one shape is retried when the bound reaches the number of pods that it needs. Pods of
+different shapes compete for the same nodes, so their bounds do not show whether all of them fit. A job with several
+shapes is therefore retried whenever resources are freed that one of its shapes could use.
 
-A bound ignores filters with `reads="job"`, because it is shared by all jobs. Such a filter can lower the bound for one
-job with a retry hint.
+Bounds are updated from the change logs of the node table, at a cost proportional to the rows that changed. All jobs
+share a bound, so it ignores filters with `reads="job"`. Such a filter can lower the bound for one job with a retry
+hint.
 """
 
 from collections.abc import Hashable, Iterable, Mapping
@@ -38,16 +39,21 @@ ONE_BY_ONE = 64
 
 
 def can_be_counted(live: LivePart) -> bool:
-    """Return whether `Openings` is a valid bound for a shape: no filter reads other pods or undeclared state."""
+    """Return whether `Openings` can track how many pods fit, for the shape that has these filters.
+
+    It cannot if a filter reads other pods or undeclared state, because a node may then become feasible although no
+    resources were freed.
+    """
     return all(column.filter.reads in ("storage", "job") for column in live.filters)
 
 
 @mypyc_attr(weakrefs=True)
 class Openings:
-    """Upper bound on how many pods of one shape fit one node set. Jobs that are blocked on both share one instance.
+    """Upper bound on how many pods of one shape fit one node set.
 
-    The bound starts from a failed search, when no node takes another pod. From then on it counts the free resources of
-    the rows that change. `rows` maps each row to the number of pods it takes, as of the last call of `room`.
+    Jobs that are blocked on the same shape and node set share one instance. It is created after a failed search, when
+    no node takes another pod. From then on, it counts how many pods fit each node whose free resources change. `rows`
+    maps a node's row to that count, as of the last call of `room`.
     """
 
     __slots__ = (
@@ -82,10 +88,11 @@ class Openings:
             self.recount(state)
 
     def hint_for(self, ask: Ask) -> RetryHint | None:
-        """Return a retry hint that measures how many pods of the shape fit for one job.
+        """Return a retry hint that measures how many pods of the shape fit for the job in `ask`.
 
-        The measure is the lowest of the job filters' hints, or `room` if they give none. Return None if no job filter
-        applies to the shape, so that the bound is the same for all jobs.
+        Filters with `reads="job"`, such as reservations, may close some nodes to that job. The measure is the lowest
+        count among the hints of these filters, or `room` if they give no hint. Return None if no such filter applies to
+        the shape, in which case `room` holds for all jobs.
         """
         if not self._job_filters:
             return None
@@ -97,9 +104,9 @@ class Openings:
         return RetryHint(measure, 1.0, name, name if None in alike else (*alike, self))
 
     def is_same_for(self, asks: Iterable[Ask], hint: RetryHint) -> bool:
-        """Return whether `hint_for` gives the same retry hint, `hint`, for all these pods.
+        """Return whether `hint_for` gives the same retry hint, `hint`, for all pods in `asks`.
 
-        The hint can differ between the pods of one job, for example by their run time.
+        The pods of one job can get different hints, for example if their expected run times differ.
         """
         return all((each := self.hint_for(ask)) is not None and each.name == hint.name for ask in asks)
 
@@ -116,7 +123,10 @@ class Openings:
         self.rows: dict[int, int] = {}
 
     def recount(self, state: ShapeState) -> None:
-        """Reset the bound to the nodes that pass all but the job filters. `state` must be up to date."""
+        """Count afresh how many pods fit the nodes that pass the shape's filters, ignoring filters with `reads="job"`.
+
+        `state` must be up to date.
+        """
         self.none_left()
         takes = state.future_ok & ~state.summary.refused
         for column in state.live.filters:
@@ -142,7 +152,10 @@ class Openings:
         return self._room
 
     def room_in(self, nodes: NodeSet) -> float:
-        """Return how many pods of the shape can fit now on these nodes, for a job filter that allows only them."""
+        """Return the most pods of the shape that can fit now on these nodes.
+
+        A filter with `reads="job"` can use this for its retry hint, if it allows a job only these nodes.
+        """
         if self.room() == inf:
             return inf
         return float(sum([pods for row, pods in self.rows.items() if row in nodes]))
@@ -215,9 +228,10 @@ def _refuses(state: ShapeState, row: int) -> bool:
 
 
 class _Failure(NamedTuple):
-    """The cached reasons of a failed node search.
+    """The cached reasons of a failed node search, in `record`.
 
-    They are valid for one session number, one value of `ShapeState.changed` and one `room` argument.
+    The other fields say when the reasons are valid: in which session, for which value of `ShapeState.changed`, and
+    whether a lack of free resources was counted as a reason (`room`).
     """
 
     session: int
@@ -230,12 +244,12 @@ class _Failure(NamedTuple):
 class UnfitShapes:
     """Cache of the searches that found no node in one node set, so that equal pods do not repeat these searches.
 
-    The key is the shape. If job filters apply, the key also has the `alike` value of the job's retry hint. The value is
-    the reasons of the nodes. An entry is valid until the session ends, or until the shape's `Openings` has a free slot
-    for the job.
+    The key is the shape. If filters with `reads="job"` apply, the key also has the `alike` value of the job's retry
+    hint. The value says why the nodes refused the pod. An entry is valid until the session ends, or until the shape's
+    `Openings` shows that a pod of the job may fit.
 
-    `openings` holds weak references to the `Openings`, so each lives only while a blocked job refers to it. All are
-    dropped when the registered filters change.
+    `openings` refers weakly to each shape's `Openings`, which lives only while a blocked job uses it. All `Openings`
+    are dropped when the registered filters change.
     """
 
     def __init__(self, nodes: NodeSet) -> None:
@@ -259,7 +273,7 @@ class UnfitShapes:
         self._failures.pop(shape, None)
 
     def forget_all(self) -> None:
-        """Drop all entries. The bounds stay."""
+        """Drop all cached failures, but keep the `Openings`."""
         self._failures.clear()
         self._by_hint.clear()
 
@@ -269,13 +283,19 @@ class UnfitShapes:
         return openings is not None and (openings.room() < 1 or self.is_kept_from(ask))
 
     def is_kept_from(self, ask: Ask) -> bool:
-        """Return whether job filters apply to the pod's shape and leave the pod's job no free slot on any node."""
+        """Return whether no pod of this shape fits for the pod's job, once filters with `reads="job"` are considered.
+
+        A reservation for another job is such a filter. Return False if none applies to the shape.
+        """
         openings = self.openings.get(ask.shape)
         hint = openings.hint_for(ask) if openings is not None else None
         return hint is not None and hint.measure() < 1
 
     def known(self, ask: Ask, *, room: bool) -> FitRecord | None:
-        """Return the cached reasons why no node takes the pod, or None if there is no valid entry."""
+        """Return the cached reasons why no node takes the pod, or None if there is no valid entry.
+
+        `room` says whether a lack of free resources counts as a reason.
+        """
         openings = self._since_failure(ask.shape)
         if openings is None or self._failures[ask.shape].room != room:
             return None
@@ -304,9 +324,9 @@ class UnfitShapes:
 
 
 def _is_for_one_job(record: FitRecord, ask: Ask, state: ShapeState, openings: Openings) -> bool:
-    """Return whether the failure in `record` may be specific to one job.
+    """Return whether the reasons in `record` may hold only for this pod's job, so that other jobs must not reuse them.
 
-    That is so if one of its reasons comes from a filter that reads the job and gives no retry hint.
+    That is the case if one of the reasons comes from a filter that has `reads="job"` and gives no retry hint.
     """
     for column in state.live.of_job:
         hint = column.filter.hint

@@ -1,7 +1,7 @@
 """The filters and scores of a shape that read a node's free resources.
 
-A placement changes one row, which is recomputed with plain floats. Results are cached by the cells that they depend on
-(`memo`). Filters and scores have separate caches, because filters read fewer and other cells.
+A placement changes one node, which is recomputed with plain floats. Results are cached by the values of the table cells
+that they depend on (see `memo`). Filters and scores read different cells, so they have separate caches.
 """
 
 from typing import TYPE_CHECKING
@@ -21,8 +21,11 @@ if TYPE_CHECKING:
 
 
 class RoomPart:
-    """The columns of one shape whose rules have `reads="room"`. "Plain" rules read only cells and are cached; "odd"
-    ones read more and are called every time."""
+    """The cached results of one shape's filters and scores that read a node's free resources (`reads="room"`).
+
+    Most of them read only cells of the node table, so nodes with equal cells share a result. The code calls these
+    "plain". The "odd" ones read more, such as a node's pods, and are called again for every node that changes.
+    """
 
     def __init__(self, cluster_state: ClusterState, filters: list[FilterColumn], scores: list[ScoreColumn]) -> None:
         self._cluster_state = cluster_state
@@ -44,9 +47,10 @@ class RoomPart:
         return len(self._verdicts.answers) + len(self._values.answers)
 
     def evaluate_all(self, ask: Ask, distinct: DistinctNodes, *, by_sample: bool) -> bool:
-        """Recompute the filters for all nodes, and return whether the columns have one value per group of equal nodes.
+        """Recompute the filters for all nodes.
 
-        That requires `by_sample`, and that every filter reads only table cells. Otherwise they have one value per node.
+        Return True if the results are stored once for each group of equal nodes, and False if once for each node. They
+        are stored by group only if `by_sample` is set and every filter reads only cells of the node table.
         """
         n = self._cluster_state.nodes.n
         rows = Nodes(self._cluster_state, slice(0, n), n)
@@ -73,7 +77,10 @@ class RoomPart:
             score.compute_some(ask, nodes, self._cluster_state.nodes.n)
 
     def evaluate_some(self, ask: Ask, rows: IntArray) -> BoolArray:
-        """Recompute the filters for these rows and return which are refused. The columns must be by row."""
+        """Recompute the filters for `rows`, and return a mask of those that are refused.
+
+        The columns must have one value per node (see `lay_out`).
+        """
         refused = np.zeros(len(rows), dtype=np.bool_)
         for column in self.filters:
             column.repair(ask, self._cluster_state, rows)
@@ -85,9 +92,10 @@ class RoomPart:
         return any(column.is_stale(ask) for column in self._versioned)
 
     def settle(self, ask: Ask) -> bool:
-        """Recheck whether each normalised score is equal on all nodes, after some rows were updated.
+        """Check again whether each normalised score is the same on all nodes, after some nodes were updated.
 
-        Return True if the answer has changed, because then the totals of other rows change too.
+        Return True if any `ScoreColumn.constant` has changed. That constant is part of every node's total score, so the
+        caller must then recompute all totals.
         """
         before = [column.constant for column in self._normalised]
         for column in self._normalised:
@@ -105,7 +113,7 @@ class RoomPart:
             score.lay_out(of)
 
     def evaluate(self, ask: Ask, row: int) -> None:
-        """Recompute the filters for one row. The columns must be by row."""
+        """Recompute the filters for one node. The columns must have one value per node (see `lay_out`)."""
         for column, (code, reason) in zip(self._plain_filters, self._found(ask, row), strict=True):
             column.code_cells[row] = code
             column.reason_cells[row] = reason
@@ -115,9 +123,9 @@ class RoomPart:
                 column.evaluate(ask, one)
 
     def score(self, ask: Ask, row: int) -> None:
-        """Recompute the scores for one row. The columns must be by row."""
+        """Recompute the scores for one node. The columns must have one value per node (see `lay_out`)."""
         if not self._verdicts.is_noted:
-            self._note(ask, row)
+            self._classify_rules(ask, row)
         key = self._values.key(self._cluster_state, row)
         values = self._values.answers.get(key)
         if values is None:
@@ -135,7 +143,7 @@ class RoomPart:
         """Return (code, reason number) of each cacheable filter for a row, from the cache if possible."""
         verdicts = self._verdicts
         if not verdicts.is_noted:
-            self._note(ask, row)
+            self._classify_rules(ask, row)
         key = verdicts.key(self._cluster_state, row)
         found: list[tuple[int, int]] | None = verdicts.answers.get(key)
         if found is None:
@@ -156,12 +164,13 @@ class RoomPart:
     def footprints(self, ask: Ask, row: int) -> tuple[Footprint, Footprint] | None:
         """Return the cells that filters read and those that scores read, or None if a rule reads more than cells."""
         if not self._verdicts.is_noted:
-            self._note(ask, row)
+            self._classify_rules(ask, row)
         return None if self.has_odd else (self._verdicts.footprint, self._values.footprint)
 
-    def _note(self, ask: Ask, row: int) -> None:
-        """Run each rule on one row to find which cells it reads, and classify it as cacheable ("plain") or not
-        ("odd").
+    def _classify_rules(self, ask: Ask, row: int) -> None:
+        """Run each filter and score on one node, to find out which table cells it reads.
+
+        One that reads nothing else is listed as cacheable ("plain"), and any other as "odd".
         """
         cluster_state, read = self._cluster_state, set[tuple[str, int]]()
         for column in self.filters:

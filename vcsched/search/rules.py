@@ -1,6 +1,8 @@
-"""The rules of a search: filters and scores as functions, with their arguments and results.
+"""Filters and scores, together called rules, as the node search sees them: functions, their arguments and their
+results.
 
-What a rule reads decides how long its result is cached; `framework.plugin` explains that for plugin authors.
+What a rule declares with `reads=` decides how long its result is cached. `framework.plugin` explains that for plugin
+authors.
 """
 
 from collections.abc import Callable, Hashable
@@ -38,8 +40,11 @@ def no_part(form: Form) -> None:
 
 @dataclass(slots=True)
 class Ask:
-    """The pod that is being placed, with its shape, job and queue. A cached rule may read only `shape`, unless it has
-    `reads="job"`."""
+    """The pod that is being placed, with its shape, job and queue.
+
+    Results are cached by shape. A filter or score whose result is cached may therefore read only `shape`, unless it has
+    `reads="job"`.
+    """
 
     shape: Shape
     task: Task
@@ -85,7 +90,10 @@ class Verdict:
 
 
 class OneVerdict:
-    """The result of a vector filter on a `OneNode`: the code and reason of the first failure, or code 0."""
+    """What `Verdict` is for many nodes, for a single node: the status code and reason of a filter's first refusal.
+
+    The code is 0 if the node passes.
+    """
 
     __slots__ = ("code", "reason")
 
@@ -101,8 +109,10 @@ class OneVerdict:
 
 
 def reason_number(texts: list[str], reason: str) -> int:
-    """Return the 1-based index of a reason in `texts`, appending it if it is new. Reasons beyond the 255th share its
-    number."""
+    """Return the 1-based index of a reason in `texts`, appending the reason if it is new.
+
+    The number must fit one byte. Once `texts` has 255 entries, every new reason gets the number 255.
+    """
     try:
         return texts.index(reason) + 1
     except ValueError:
@@ -149,7 +159,10 @@ class ScorePoint(Protocol):
 
 
 class ScalarPoint(Protocol):
-    """Where functions of one task and one node are registered, each with `plugin` and `function`."""
+    """An extension point whose functions are not vectorised, such as `node_map`.
+
+    Each entry of `registered` has the attributes `plugin` and `function`.
+    """
 
     registered: list[Any]
 

@@ -1,8 +1,8 @@
-"""Node sampling: ending the search once enough nodes are found (spec 03 §8, 04 §2.5).
+"""Node sampling: a search considers only the first few feasible nodes that it finds (spec 03 §8, 04 §2.5).
 
-Off by default, since all nodes are examined at once anyway. It is on with an explicit --percentage-nodes-to-find, and
-with Volcano's rules in clusters of more than 100 nodes. Each search starts after the last node of the previous
-one, so that all nodes are used.
+Sampling is off by default, because the filters run on all nodes at once anyway. An explicit --percentage-nodes-to-find
+turns it on. So does Volcano's adaptive percentage, in clusters of more than 100 nodes. A cursor makes each search start
+where the previous one stopped, so that all nodes are used.
 """
 
 from dataclasses import dataclass
@@ -23,7 +23,11 @@ class SamplingFlags:
 
 
 class Sampling:
-    """Reduces the feasible nodes of a search to those that a round-robin scan from a cursor would find first."""
+    """Limits a search to a sample of the feasible nodes: those that a round-robin scan through the nodes finds first.
+
+    A cursor remembers where the last scan stopped. `adaptive` selects Volcano's default, in which the percentage falls
+    as the cluster grows.
+    """
 
     def __init__(self, flags: SamplingFlags, *, adaptive: bool) -> None:
         self._flags = flags
@@ -47,8 +51,11 @@ class Sampling:
         self._count = nodes.n if self._nodes is None else len(self._nodes)
 
     def found(self, fits: BoolArray, examined: IntArray | None) -> IntArray:
-        """Return the ascending rows of `fits` (bool[n]) that a search reaches, and advance the cursor. `examined` lists
-        the rows that are searched, in order; None means all nodes."""
+        """Return the feasible nodes that one search samples, as ascending rows, and advance the cursor.
+
+        `fits` is the mask of the feasible nodes. `examined` lists the rows that are searched, in order, or is None for
+        all nodes.
+        """
         if examined is None:
             return self.reached(fits.nonzero()[0])
         places = fits[examined].nonzero()[0]
@@ -61,7 +68,7 @@ class Sampling:
         self._cursor = 0
 
     def reached(self, rows: IntArray) -> IntArray:
-        """Return the feasible `rows` that a sampling search through all nodes would find, and advance the cursor.
+        """Return those of the feasible `rows` that one search through all nodes samples, and advance the cursor.
 
         `rows` must be ascending.
         """
@@ -72,9 +79,10 @@ class Sampling:
         return self._nodes[self._found(self._nodes.searchsorted(rows), self._count)]
 
     def steps(self, rows: IntArray) -> memoryview[int]:
-        """Return a table that maps each cursor position to the position after one search through all nodes.
+        """Precompute how a search through all nodes moves the sampling cursor, if `rows` (ascending) are the feasible
+        nodes.
 
-        `rows` are the feasible rows of that search, in ascending order.
+        The result maps each cursor position to the position after that search. Pass it to `step`.
         """
         places, count = rows if self._nodes is None else self._nodes.searchsorted(rows), self._count
         after, wanted = np.arange(count), self.wanted(count)
@@ -84,13 +92,19 @@ class Sampling:
         return steps
 
     def step(self, steps: memoryview[int]) -> None:
-        """Advance the cursor by a table from `steps`, for a search whose result is not needed."""
+        """Advance the cursor as a search would, without running the search.
+
+        The argument comes from the method `steps`.
+        """
         if self._count:
             self._cursor = steps[self._cursor % self._count]
 
     def _found(self, places: IntArray, count: int) -> IntArray:
-        """Return the feasible positions that one search among `count` nodes reaches, and advance the cursor. Input and
-        result are ascending."""
+        """Return the sample that one search takes from the feasible nodes, and advance the cursor.
+
+        `places` are the ascending positions of the feasible nodes in a list of `count` nodes. The result is a subset of
+        `places`, also ascending.
+        """
         feasible, wanted = len(places), self.wanted(count)
         if count:
             self._cursor %= count

@@ -1,7 +1,7 @@
-"""Adapters for scalar rules, which take one task and one node, or nodes by name.
+"""Adapters for scalar filters and scores, which are plain functions of a task and one node, or of a list of nodes.
 
-They are converted to vector functions that loop over the rows. The loop takes about 1 ms for 5,000 nodes; the rule's
-`reads` determines how long the result is cached (docs/design.md#formulas).
+The node search works on arrays, so an adapter wraps such a function in a loop over the nodes. The loop takes about 1 ms
+for 5,000 nodes. The `reads=` of the filter or score decides how long the result is cached (docs/design.md#formulas).
 """
 
 from collections.abc import Callable, Sequence
@@ -60,8 +60,11 @@ def lifted_score(function: Callable[..., Any] | None, batch: bool) -> Callable[[
 
 
 def reduced(task: Task, nodes: Sequence[Node | None], rules: Rules) -> FloatArray:
-    """Return the sum of the `node_map` scores after `node_reduce`. A plugin without a reduce function adds nothing
-    (spec 03 §9.1-2)."""
+    """Return each node's total score from Volcano's map-reduce extension points (spec 03 §9.1-2).
+
+    A plugin scores each node in `node_map`, and then adjusts all its scores in `node_reduce`. A plugin without a
+    `node_reduce` function adds nothing.
+    """
     reduce_by = {r.plugin: r.function for r in rules.node_reduce.registered}
     total = np.zeros(len(nodes))
     for entry in rules.node_map.registered:

@@ -1,8 +1,9 @@
-"""The node search: filter, score and choose for one task, using the cached columns of its shape.
+"""The node search: filters and scores the nodes for one task, and chooses the best node.
 
-For the next pod of a gang this means updating one row and taking the best. Nodes with idle resources come before nodes
-whose resources are being released. Then the highest total score wins, and among equals the first row, or a random one
-if the configuration asks for Volcano's behaviour (spec 04 §2.5-2.6, 03 §9).
+Results are cached by shape, so the next pod of a gang costs only an update of the node that the previous pod took.
+Nodes with idle resources come before nodes whose resources are being released. Then the highest total score wins. Among
+equal nodes the first row wins, or a random one if the configuration asks for Volcano's behaviour (spec 04 §2.5-2.6, 03
+§9).
 """
 
 import random
@@ -83,8 +84,9 @@ class NodeSearch:
         self.scored_s: list[float] = []
 
     def begin(self, rules: Rules) -> None:
-        """Start a session with its filters and scores. Drop all cached states if these are not the same functions as
-        before."""
+        """Start a session with its filters and scores. If they differ from those of the last session, drop all cached
+        results.
+        """
         self._rules = rules
         self._plain = not (rules.best_node or rules.node_map or self._sampling.is_on)
         signature = (rules.predicate.filters, rules.node_order.scores, rules.batch_node_order.scores)
@@ -111,7 +113,9 @@ class NodeSearch:
         return Ask(self.shapes.of(task), task, job, job.queue if job is not None else None)
 
     def state(self, ask: Ask) -> ShapeState:
-        """Return the state of the task's shape with all columns up to date, building it if it is not cached."""
+        """Return the up-to-date filter results and scores of all nodes for the task's shape, computing what is not
+        cached.
+        """
         shape = ask.shape
         state = self._states.get(shape)
         if state is None:
@@ -135,9 +139,9 @@ class NodeSearch:
         return state
 
     def state_at(self, ask: Ask, rows: Iterable[int], *, scored: bool = False) -> ShapeState:
-        """Return the state of the task's shape with only `rows` sure to be up to date.
+        """Return the cached filter results for the task's shape, of which only `rows` are sure to be up to date.
 
-        Their total scores are updated only if `scored` is set. For a few rows this is cheaper than `state`.
+        The total scores of `rows` are updated only if `scored` is set. For a few rows this is cheaper than `state`.
         """
         state = self._states.get(ask.shape)
         if state is None or not state.is_near():
@@ -159,12 +163,13 @@ class NodeSearch:
                 failed.forget(shape)
 
     def _failed(self, nodes: NodeSet) -> UnfitShapes:
-        """Return the cache of failed searches in a node set. Sets that a session does not use cost it nothing."""
+        """Return the cache of failed searches in a node set."""
         if nodes.rows is None:
             return self.full
         failed = self._failed_now.get(nodes)
         if failed is None:
             failed = self._failed_now[nodes] = self._failed_in.setdefault(nodes, UnfitShapes(nodes))
+            # Begun on first use, so that node sets which a session does not use cost it nothing.
             failed.begin(self._rules.predicate.filters)
         return failed
 
@@ -220,8 +225,11 @@ class NodeSearch:
         return rows
 
     def choose_in(self, ask: Ask, nodes: NodeSet) -> Choice | None:
-        """Return the best node of a node set for a task, or None. Unlike `choose` with rows, a search that has failed
-        is not repeated while the set has no free slot for the shape."""
+        """Return the best node of a node set for a task, or None if none fits.
+
+        Unlike `choose` with `rows`, this does not repeat a failed search until a pod of the shape could fit the set
+        again.
+        """
         if nodes.rows is not None and self._failed(nodes).stays(ask):
             return None
         return self.choose(ask, nodes.rows)
@@ -237,29 +245,36 @@ class NodeSearch:
         return self._best(ask, self.state(ask), rows)
 
     def ranked(self, ask: Ask, rows: IntArray, some: IntArray) -> IntArray:
-        """Return `some`, a subset of the feasible `rows`, by descending total score. Scores are normalised over all
-        `rows`, and equal ones keep their order."""
+        """Sort the nodes in `some` by their total score for the task, the best first. Equal nodes keep their order.
+
+        `some` is a subset of `rows`, the feasible nodes. Scores are normalised over all `rows`.
+        """
         state = self.state(ask)
         is_alone = not (state.needs_candidates or self._rules.node_map)
         totals = self._totals(ask, state, some) if is_alone else self._totals(ask, state, rows)[np.isin(rows, some)]
         return some[np.argsort(-totals, kind="stable")]
 
     def scores(self, ask: Ask, rows: IntArray, changed: Iterable[int] | None = None) -> FloatArray:
-        """Return the total scores of `rows`, normalised among them. If `changed` is given, only those rows are
-        recomputed."""
+        """Return the task's total score on each of `rows`, normalised among these nodes.
+
+        If `changed` is given, only the nodes that it lists are brought up to date first.
+        """
         return self._totals(ask, self.state(ask) if changed is None else self.state_at(ask, changed, scored=True), rows)
 
     def _among_equals(self, ask: Ask) -> Callable[[int], int]:
-        """Return the function that breaks ties: given a number of equal nodes, it returns the index of the winner.
+        """Return the function that breaks ties: given the number of equally good nodes, it returns the index of the
+        winner.
 
-        Normally the first node wins, which keeps the other nodes empty. If that rule has failed for a gang with
-        differing pods, the gang is retried with random choices.
+        Normally the first node wins, which keeps the other nodes empty. The choice is random if the configuration asks
+        for that. It is also random when a gang of differing pods is retried, because other choices may make such a gang
+        fit.
         """
         blocked = ask.job.blocked if ask.job is not None else None
         return self._chance if self._by_chance or (blocked is not None and blocked.may_be_bad_luck) else _first
 
     def _chance(self, count: int) -> int:
-        """Return a random index below `count`. The slight bias of multiplying does not matter for numbers of nodes."""
+        """Return a random index below `count`."""
+        # Scaling a float is slightly biased, which does not matter for numbers as small as those of nodes.
         return int(self._random() * count)
 
     def _best(self, ask: Ask, state: ShapeState, rows: IntArray) -> int | None:
@@ -299,7 +314,10 @@ class NodeSearch:
         return self._sampling.found(failures.tolerable(self.cluster_state, self.state(ask), room=room), rows)
 
     def pass_over(self, ask: Ask) -> None:
-        """Skip a call of `tolerable` whose result is not needed, but advance the sampling cursor as that call would."""
+        """Advance the node sampling cursor as a call of `tolerable` would, for a caller that skips that call.
+
+        Later searches then sample the same nodes as if the call had been made.
+        """
         if not self._sampling.is_on:
             return
         openable = self._openable(ask)
@@ -324,21 +342,29 @@ class NodeSearch:
         return state.openable
 
     def failure(self, ask: Ask, *, room: bool, rows: IntArray | None = None) -> FitRecord:
-        """Return why no node of `rows` (default: all nodes) takes the task. Without `rows` the answer is cached as in
-        `failure_in`."""
+        """Return why no node takes the task. Only `rows` are examined, or all nodes if `rows` is None.
+
+        With `room`, a lack of free resources counts as a reason too. The answer for all nodes is cached, as in
+        `failure_in`.
+        """
         if rows is not None:
             return failures.record(self.cluster_state, self.state(ask), room=room, rows=rows)
         return self.failure_in(ask, ALL_NODES, room=room)
 
     def failure_in(self, ask: Ask, nodes: NodeSet, *, room: bool) -> FitRecord:
-        """Return why no node of a node set takes the task. The answer is cached while the set has no free slot."""
+        """Return why no node of a node set takes the task. With `room`, a lack of free resources counts as a reason
+        too.
+
+        The answer is cached until a pod of the task's shape could fit the set again.
+        """
         failed = self._failed(nodes)
         return failed.known(ask, room=room) or failed.note(ask, self.state(ask), room=room)
 
     def openings(self, ask: Ask, nodes: NodeSet = ALL_NODES) -> Openings | None:
-        """Return the free-slot bound of the task's shape in a node set; call it only after a search there has failed.
+        """Return the `Openings` that tracks how many pods of the task's shape could fit a node set.
 
-        Returns None if a filter reads other pods or undeclared state, because then no bound is known.
+        Call this only after a search in that set has failed. Return None if a filter reads other pods or undeclared
+        state, because the number cannot be tracked then.
         """
         failed = self._failed(nodes)
         openings = failed.openings.get(ask.shape)
@@ -347,7 +373,10 @@ class NodeSearch:
         return openings
 
     def domain_slots(self, state: ShapeState, key: TreeKey) -> DomainSlots:
-        """Return the current free slots for a shape in the domains of a tree. `state` must be up to date."""
+        """Return how many more pods of a shape fit each domain of the topology tree `key`.
+
+        `state` must be up to date.
+        """
         name = key, state.shape.request, state.node
         slots = self._domain_slots.get(name)
         if slots is None:
@@ -357,8 +386,11 @@ class NodeSearch:
         return slots
 
     def reasons_at(self, ask: Ask, row: int, *, room: bool, skip_pods: bool = False) -> list[tuple[int, str]]:
-        """Return the (code, reason) pairs of the first plugin that refuses one node; empty if none does. `skip_pods`
-        ignores filters that read other pods."""
+        """Return the (status code, reason) pairs of the first plugin that refuses one node, or an empty list if none
+        does.
+
+        With `room`, a lack of free resources is checked first. `skip_pods` ignores filters that read other pods.
+        """
         return failures.at(ask, self.state_at(ask, (row,) if room else ()), row, room=room, skip_pods=skip_pods)
 
     def pods_refuse(self, ask: Ask, row: int) -> bool:

@@ -1,12 +1,14 @@
-"""Shape states: the cached filter results and scores of all nodes for one shape (docs/design.md#shapes).
+"""The cached filter results and scores of all nodes for one shape (docs/design.md#shapes).
 
-Each filter has a column of codes and reasons, and each score a column of values. They are grouped by what they read.
-`node_part` has those that read the node object, and is shared between shapes. `room_part` has those that read a node's
-free resources; after a placement only the changed row is recomputed. `live_part` has those that read other pods, the
-job or undeclared state.
+Each filter has a column of status codes and reasons, and each score a column of values. The columns are grouped by what
+the filter or score reads:
 
-After a full computation, columns are "by sample": they have one value for each group of nodes with equal numbers
-(`distinct_nodes`). They are expanded to one value a row when a row is first read or updated.
+- `NodePart`: only the Node object. Several shapes can share these columns.
+- `RoomPart`: a node's free resources. After a placement, only the changed node is recomputed.
+- `LivePart`: anything else, such as other pods or the job.
+
+After a full computation, columns are "by sample": they have one value for each group of equal nodes (see
+`distinct_nodes`). They are expanded to one value per node when a single node is first read or updated.
 """
 
 from collections.abc import Callable
@@ -89,24 +91,24 @@ class ShapeState:
         else:
             self.node.refresh(ask)
             if self._node_changed != self.node.changed or self.room.is_stale(ask):
-                self._ask_room(ask)
+                self._recompute_room(ask)
             elif self._room_at != room.position:
                 few = room.few_since(self._room_at, ONE_BY_ONE)
                 many = room.all_since(self._room_at) if few is None else None
                 if few is not None:
                     self._repair(ask, few)
                 elif many is None or self.room.weighs_all or (MANY * len(many) > self.n and not self.live.filters):
-                    self._ask_room(ask)
+                    self._recompute_room(ask)
                 else:
                     self._repair_many(ask, many)
         if self.live.filters and self.live.refresh(ask, cluster_state):
             self.changed += 1
 
     def is_near(self) -> bool:
-        """Return whether single rows can be updated with `refresh_rows`, without a full `refresh`.
+        """Return whether single nodes can be updated with `refresh_rows`, without a full `refresh`.
 
-        That is so if only free resources have changed since the last `refresh`, and no rule makes one row depend on
-        others.
+        That requires that only free resources have changed since the last `refresh`, and that no filter or score makes
+        one node's result depend on other nodes.
         """
         if self.room.weighs_all or self.live.looks_far or self.n != self.cluster_state.nodes.n:
             return False
@@ -125,10 +127,10 @@ class ShapeState:
             self.live.evaluate(ask, self.cluster_state, row)
 
     def pick(self, ask: Ask, chance: Callable[[int], int]) -> int:
-        """Return the best row whose idle resources fit the task, updating only `tops`. This is the fast path of a
-        placement.
+        """Return the row of the best node whose idle resources fit the task. This is the fast path of a placement.
 
-        `chance(number of equals)` breaks ties. Returns -1 if no row fits, or if the full columns are needed.
+        It updates only the ranking of the nodes (`tops`), and not all cached columns. Return -1 if no node fits, or if
+        the fast path cannot answer and the caller must do a full search. `chance(n)` picks one of n tied nodes.
         """
         cluster_state, node = self.cluster_state, self.node
         log, is_same = cluster_state.room_log, self.n == cluster_state.nodes.n and self._epoch == cluster_state.epoch
@@ -140,7 +142,7 @@ class ShapeState:
             if changed is None:
                 return -1
             tops = self.tops
-            if tops.sources is None and not self._note(ask, changed[0]):
+            if tops.sources is None and not self._set_top_sources(ask, changed[0]):
                 return -1
             if not tops.move(cluster_state, changed, self, ask, node.refused_cells if node.refuses else None):
                 return -1
@@ -149,15 +151,20 @@ class ShapeState:
         return -1 if best >= 0 and self.live.filters and self.live.evaluate(ask, cluster_state, best) else best
 
     def best(self, ask: Ask, chance: Callable[[int], int]) -> int:
-        """Return the best row whose idle resources fit the task, or -1. The columns must be up to date, and
-        `needs_candidates` false."""
+        """Return the row of the best node whose idle resources fit the task, or -1 if there is none.
+
+        Call `refresh` first, and use this only if `needs_candidates` is false. `chance(n)` picks one of n tied nodes.
+        """
         if self._top_at < self._room_at:
             self._totals.at(ask, self.summary.taking_now.nonzero()[0])
             self._rank(self._totals.values)
         return self.tops.pick(chance)
 
-    def _note(self, ask: Ask, row: int) -> bool:
-        """Record in `tops` which cells determine the value of a row. Returns False if a rule reads more than cells."""
+    def _set_top_sources(self, ask: Ask, row: int) -> bool:
+        """Tell `tops` which table cells the filters and scores read, as found by running them on `row`.
+
+        If one of them reads more than cells, turn off the fast path of `pick` and return False.
+        """
         read = self.room.footprints(ask, row)
         if read is None:
             self._picks = False
@@ -185,11 +192,11 @@ class ShapeState:
             [c for c in columns if c.score.reads not in ("node", "room")],
         )
         self.tops, self._totals = TopRows(), Totals(cluster_state, self.room, self._kept)
-        self._ask_room(ask)
+        self._recompute_room(ask)
         self._column_bytes = n * (2 * len(filters) + 8 * (len(scores) + 3) + 4)
 
-    def _ask_room(self, ask: Ask) -> None:
-        """Recompute the rules that read free resources, for all rows. The node part must be up to date."""
+    def _recompute_room(self, ask: Ask) -> None:
+        """Recompute the filters and scores that read free resources, for all nodes. `self.node` must be up to date."""
         cluster_state, distinct = self.cluster_state, DistinctNodes(self.cluster_state)
         self._of = distinct.of if self.room.evaluate_all(ask, distinct, by_sample=self.node.is_flat) else None
         self._room_at, self._node_changed = cluster_state.room_log.position, self.node.changed
@@ -244,7 +251,9 @@ class ShapeState:
         return self.summary.evaluate(self.cluster_state.nodes, row, refused) and not refused
 
     def _score_room(self, ask: Ask, row: int, takes: bool) -> None:
-        """Recompute the scores of one row and update `tops`. `takes` is the result of `_evaluate_room`."""
+        """Recompute the scores of one node, and update its rank in `tops`. `takes` says whether the node can run the
+        task now.
+        """
         total = self._totals.score(ask, row)
         self.tops.put(row, total if takes and total == total else NEVER)
 
@@ -262,7 +271,7 @@ class ShapeState:
         return self.tops.cells[row]
 
     def _fold(self) -> None:
-        """Compute totals and best rows from all columns."""
+        """Add up the cached scores into each node's total, and rank the nodes by these totals."""
         by_sample, summary = self._of is not None, self.summary
         self.needs_candidates = bool(self.live.scores) or any(
             score.score.normalise is not None and score.constant is None for score in self._kept
@@ -273,7 +282,7 @@ class ShapeState:
         self._picks = not (self.room.weighs_all or self.live.looks_far or self.needs_candidates or self.room.has_odd)
 
     def _rank(self, total: FloatArray) -> None:
-        """Fill `tops` with the totals of the rows that take the task now."""
+        """Rank the nodes in `tops` by their `total` scores. Nodes that cannot run the task now are left out."""
         top = np.where(self.summary.taking_now & ~np.isnan(total), total, NEVER)
         if self._of is not None:
             top = top[self._of]
@@ -298,19 +307,23 @@ class ShapeState:
 
     @property
     def idle_ok(self) -> BoolArray:
-        """bool[n]: the request fits the node's idle resources."""
+        """A mask of the nodes whose idle resources fit the shape's request now."""
         self._to_rows()
         return self.summary.idle_ok
 
     @property
     def future_ok(self) -> BoolArray:
-        """bool[n]: the request fits what will be idle once terminating pods are gone and pipelined ones have
-        started."""
+        """A mask of the nodes that will fit the shape's request once terminating pods are gone and pipelined pods have
+        started.
+        """
         self._to_rows()
         return self.summary.future_ok
 
     def passing(self, *, room: bool) -> BoolArray:
-        """Return bool[n]: the rows that pass all filters and, if `room` is set, are `future_ok`."""
+        """Return a mask of the nodes that pass all filters.
+
+        With `room`, a node must also have enough free resources once terminating pods are gone (`future_ok`).
+        """
         self._to_rows()
         ok = self.summary.taking if room else ~self.summary.refused
         return ok if self.live.refused is None else ok & ~self.live.refused

@@ -1,5 +1,8 @@
-"""Size classes: requests that are rounded down, so that jobs of thousands of similar sizes share few retry
-conditions. No pod fits while its class does not."""
+"""Size classes: pod requests, rounded down to a few standard sizes.
+
+Blocked jobs with thousands of different requests then share a few retry conditions. A class is never larger than its
+requests, so while no node has the class's amounts free, none of these jobs needs to be retried.
+"""
 
 from math import floor, frexp, ldexp
 from typing import TYPE_CHECKING, Final
@@ -18,7 +21,9 @@ _BITS: Final = 2  # significant bits of an amount
 
 
 def size_class_hint(state: ClusterState, request: Request) -> RetryHint:
-    """Return a hint that is met while some node has the amounts of a request's class free."""
+    """Return a retry hint that is met while some node has enough free resources for `request`, rounded down to its size
+    class.
+    """
     amounts = tuple([(column, _rounded_down(amount) - EPSILON) for column, amount in request.items if amount])
     return RetryHint(_SizeClass(state, amounts).nodes, 1.0, ("size class", amounts))
 
@@ -29,7 +34,7 @@ def _rounded_down(amount: float) -> float:
 
 
 class _SizeClass:
-    """The nodes that have some amounts free, updated from the change log."""
+    """Counts the nodes that have at least `amounts` free. Only the nodes that have changed are checked again."""
 
     def __init__(self, state: ClusterState, amounts: tuple[tuple[int, float], ...]) -> None:
         self._state, self._amounts = state, amounts

@@ -1,4 +1,4 @@
-"""How many pods with one request fit given amounts of nodes."""
+"""Counts how many pods with the same request fit on each node."""
 
 from collections.abc import Iterable
 
@@ -9,7 +9,7 @@ from vcsched.search.summary import EPSILON
 
 
 def slots_in(capacity: FloatArray, request: Iterable[tuple[int, float]]) -> FloatArray:
-    """Return for each node how many pods with this request fit its `capacity` (float64[C, k]).
+    """Return, for each node, how many pods with this request fit into its `capacity` (float64[resources, nodes]).
 
     `request` has pairs of a resource column and an amount. An empty request gives infinity.
     """

@@ -1,6 +1,7 @@
-"""The combined result of a shape's cached columns: where the request fits, which nodes are refused, and the totals.
+"""Combines the cached columns of a shape into one result per node: whether the request fits, whether a filter refuses
+the node, and its total score.
 
-Arrays have one value a node, or one for each group of equal nodes (`distinct_nodes`).
+The arrays have one value for each node, or one for each group of equal nodes (see `distinct_nodes`).
 """
 
 from typing import TYPE_CHECKING
@@ -44,7 +45,10 @@ class Summary:
         self._request = request
 
     def measure(self, table: NodeSums, n: int, refused: BoolArray, filters: list[FilterColumn]) -> None:
-        """Recompute the first `n` rows of a table. `refused` is the result of the filters that are not in `filters`."""
+        """Recompute `idle_ok`, `future_ok` and `refused` for the first `n` rows of `table`.
+
+        A row counts as refused if one of `filters` refuses it, or if it is set in the argument `refused`.
+        """
         idle_ok, future_ok = self._fitting(table, slice(n))
         refused = refused.copy()
         for kept in filters:
@@ -53,16 +57,23 @@ class Summary:
 
     @property
     def taking(self) -> BoolArray:
-        """bool[n]: the request fits what will be idle, and no cached filter refuses the row."""
+        """A mask of the nodes that no cached filter refuses, and that fit the request once terminating
+        pods are gone.
+        """
         return self.future_ok > self.refused
 
     @property
     def taking_now(self) -> BoolArray:
-        """bool[n]: the rows of `taking` whose idle resources fit the request already."""
+        """A mask of the nodes that can run the pod at once: those in `taking` whose idle resources already fit the
+        request.
+        """
         return self.idle_ok & self.taking
 
     def evaluate(self, table: NodeSums, row: int, refused: bool) -> bool:
-        """Recompute one row, and return whether the request fits both what is idle and what will be."""
+        """Recompute one node, and store `refused`, the filters' result for it.
+
+        Return whether the request fits both the resources that are idle now and those that will be idle.
+        """
         idle_ok = future_ok = bool(table.cells.alive[row])
         idle, future = table.cells.idle, table.cells.future
         for column, amount in self._request.items:
@@ -93,7 +104,7 @@ class Summary:
     def lay_out(self, of: Numbers, refused: BoolArray) -> None:
         """Expand the arrays from one value per group of equal nodes to one per node.
 
-        `of` is each node's group. `refused` adds the nodes that the node part refuses.
+        `of` is each node's group. The nodes in the mask `refused` are marked as refused too, whatever their group.
         """
         self._set(self.idle_ok[of], self.future_ok[of], refused | self.refused[of])
 
@@ -104,8 +115,11 @@ class Summary:
 
 
 class Totals:
-    """Cache of the sum of a shape's cached scores. Key: the row. `ShapeState` invalidates rows whose free resources
-    change by marking them in `unscored` (None: no row is marked), and `at` recomputes them when they are read."""
+    """Cache of each node's total score for one shape, by row.
+
+    When a node's free resources change, `ShapeState` marks its row in the mask `unscored`, and `at` recomputes the
+    total when it is next read. `unscored` is None if no row is marked.
+    """
 
     def __init__(self, cluster_state: ClusterState, room: RoomPart, kept: list[ScoreColumn]) -> None:
         self._cluster_state = cluster_state
@@ -114,8 +128,9 @@ class Totals:
         self.begin(0, None)
 
     def begin(self, k: int, unscored: BoolArray | None) -> None:
-        """Reset the totals to `k` zeros, one per row or group of equal nodes. `unscored` marks those to compute on
-        demand.
+        """Reset the totals to `k` zeros, one for each node or each group of equal nodes.
+
+        The totals in the mask `unscored` will be computed when they are read.
         """
         self.unscored = unscored
         self.set(np.zeros(k))

@@ -1,4 +1,7 @@
-"""Admission on a cluster with an autoscaler. A job must be admitted to get the pods that trigger a scale-up."""
+"""Admits jobs that do not fit the present nodes, if an autoscaler could add nodes for them.
+
+A job creates its pods only after admission, and only pending pods trigger a scale-up.
+"""
 
 from functools import partial
 from typing import TYPE_CHECKING
@@ -14,8 +17,12 @@ if TYPE_CHECKING:
 
 
 def could_get_nodes(ssn: Session, job: Job) -> bool:
-    """Return whether a job that admission refused should be admitted so that it can trigger a scale-up. Its queue must
-    be open, and no capability may block it. A blocked job is retried when enough of the capability is unused."""
+    """Return whether a job that admission refused should be admitted anyway, so that its pods can trigger a scale-up.
+
+    That requires an autoscaler, an open queue, and a refusal that is only about resources. The job must also stay
+    within all capabilities. If it would exceed one, it is registered for a retry when enough of that capability is
+    unused.
+    """
     if not ssn.part(Autoscaler).is_on or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
         return False
     if job.refusal is not None and job.refusal.stage not in OF_RESOURCES:

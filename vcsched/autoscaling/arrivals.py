@@ -1,5 +1,8 @@
-"""Holds free slots (space for one pod on a node) for a gang while its other nodes boot. An autoscaler knows nothing of
-gangs, and buys only what is missing beyond those slots."""
+"""Holds free resources for a gang on the nodes that are ready, while the gang's other nodes boot.
+
+An autoscaler knows nothing of gangs, and buys nodes only for the pods that do not fit yet. If other jobs took the ready
+nodes in the meantime, the gang would again be short of nodes. In this module, a slot is the room for one pod on a node.
+"""
 
 from functools import partial
 from itertools import islice
@@ -36,7 +39,11 @@ _WAITS: Final = "which waits for more nodes"
 
 
 class Arrivals:
-    """Holds free slots for gangs in one session. To avoid deadlock, a gang respects only the holds of earlier gangs."""
+    """Holds free resources, in one session, for the gangs that wait for more nodes from an autoscaler.
+
+    The gangs are ordered by `precedence`. A gang must respect only the holds of the gangs before it, so that two gangs
+    cannot block each other. Other jobs must respect all holds.
+    """
 
     _ssn: Session
 
@@ -46,7 +53,9 @@ class Arrivals:
         self._ceded: dict[Job | None, tuple[Job, ...]] = {}  # the gangs that give way to a job
 
     def open(self, plugin: Plugin, ssn: Session, scale_ups: ScaleUps) -> None:
-        """Hold free slots for the gangs that await nodes, and add a filter for the holds."""
+        """Hold free resources for the gangs that wait for new nodes, and register a filter that keeps other pods off
+        them.
+        """
         self._ssn, self._holds, self._before, self._ceded = ssn, {}, {}, {}
         if scale_ups.gangs:
             self._divide(ssn, scale_ups)
@@ -76,8 +85,11 @@ class Arrivals:
                 self._before.pop(job, None)
 
     def _take(self, job: Job, state: ScaleUp, free: FloatArray) -> int:
-        """Hold slots for a gang's needed pods, from the last (usually newest) node backwards, and subtract them from
-        `free`. Return how many of the pods with the gang's most expensive request got a slot.
+        """Hold free resources for the pods that a gang needs, and subtract them from `free` (amounts by resource and
+        node).
+
+        Nodes are taken from the last row backwards, which usually means the newest first. Return how many of the gang's
+        main pods, those with the same request as `state.task`, have found room.
         """
         ssn, fitting, main = self._ssn, 0, None if state.task is None else state.task.request
         held: dict[int, FloatArray] = {}
@@ -114,9 +126,10 @@ class Arrivals:
         return fitting
 
     def _respected(self, ask: Ask) -> int:
-        """Return the number n such that a pod must respect the first n holds.
+        """Return how many of the holds, counted from the first, apply to a pod.
 
-        The result is 0 if the pod is nominated, or if its gang is partially bound.
+        A pod of a gang that waits for nodes respects the holds of the gangs before it, and other pods respect all
+        holds. A pod that is nominated, or whose gang is partially bound, respects none.
         """
         if ask.job is not None and (ask.job.partially_bound or nominated_node_name(ask.task)):
             return 0
@@ -135,14 +148,19 @@ class Arrivals:
         return RetryHint(partial(self._room, ask.request, openings), 1.0, (REASON, openings))
 
     def _room(self, request: Request, openings: Openings) -> float:
-        """Return an upper bound on how many pods with this request fit the nodes beside all holds."""
+        """Return an upper bound on how many pods with this request fit, leaving out the nodes that holds
+        close to them.
+        """
         if (room := openings.room()) in (0.0, inf) or not self._holds:
             return room
         closed = self._closed(request, len(self._holds))
         return float(sum([pods for row, pods in openings.rows.items() if not closed[row]]))
 
     def _closed(self, request: Request, count: int, ignored: tuple[Job, ...] = ()) -> BoolArray:
-        """Return a mask of the nodes on which the first `count` holds leave too little for a pod with this request."""
+        """Return a mask of the nodes that would not fit a pod with this request once the held resources are subtracted.
+
+        Only the first `count` holds are subtracted. The holds of the jobs in `ignored` are skipped.
+        """
         table = self._ssn.node_table
         held = np.zeros((table.n, self._ssn.space.width))
         for job, hold in islice(self._holds.items(), count):

@@ -1,7 +1,7 @@
 """Moves a job's attempt to get nodes from an autoscaler through its phases, and through the pause after a failure.
 
-A job asks for nodes as long as a suitable pool is growing, and a little longer. During that time, a gang holds the
-nodes that have arrived. Afterwards the gang releases these nodes, so that the autoscaler can remove them.
+A job asks for nodes as long as a suitable node pool is growing, and a little longer. During that time, a gang holds the
+nodes that have arrived. If the attempt fails, the gang gives up these nodes, so that the autoscaler can remove them.
 """
 
 import logging
@@ -26,11 +26,12 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 ANSWER_S: Final = 90.0
-"""How long an autoscaler may take to order nodes. The Cluster Autoscaler takes 40 s for a pod with GPUs."""
+"""How long to wait for an autoscaler to order nodes for a pod. The Cluster Autoscaler takes 40 s for a pod with GPUs.
+"""
 SETTLE_S: Final = 15.0
-"""How long to wait for an order after an autoscaler's refusal.
+"""How long a job keeps waiting after an autoscaler has refused it, in case nodes are ordered after all.
 
-Its events and its status arrive in any order, and one of its loops takes 10 s.
+The autoscaler's events and its status can arrive in either order, and one loop of the autoscaler takes 10 s.
 """
 
 
@@ -45,7 +46,10 @@ def begin(ssn: Session, job: Job, state: ScaleUp) -> None:
 
 
 def ask_for_types(ssn: Session, job: Job, state: ScaleUp, types: list[str]) -> None:
-    """Begin an attempt for the first of some GPU types, or for any nodes if no type is left."""
+    """Begin a new attempt in which a gang asks only for nodes of one GPU type, the first in `types`.
+
+    The other types are tried in turn if that attempt fails. If `types` is empty, the gang asks for nodes of any type.
+    """
     state.enter(Phase.IDLE)
     begin(ssn, job, state)
     state.types, state.due = types, 0.0
@@ -53,9 +57,10 @@ def ask_for_types(ssn: Session, job: Job, state: ScaleUp, types: list[str]) -> N
 
 
 def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_growing: bool) -> None:
-    """Update a job's attempt with whether its pool is growing and which nodes have arrived.
+    """Update a job's attempt to get nodes: whether a suitable pool is growing, and which nodes have arrived.
 
-    If anything is new, the attempt becomes due for a check. `room` is needed only for a gang.
+    If either has changed, the attempt becomes due for a check at once. `room` says how many of the job's pods fit the
+    present nodes, and may be None unless the job is a gang.
     """
     if is_growing != (state.active_at == inf):
         state.active_at, state.due = inf if is_growing else ssn.now, 0.0
@@ -70,15 +75,16 @@ def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_gro
 
 
 def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room) -> None:
-    """Move a job's open attempt to get nodes to its next phase, if any, and set when to check the attempt again.
+    """Move a job's running attempt to get nodes to its next phase, if any, and set when to check the attempt again.
 
-    Once no nodes are on their way, the attempt ends in these cases:
+    The attempt fails at its deadline. It fails earlier if no nodes are on their way and one of these holds:
 
     - The autoscaler has refused the job.
-    - The nodes that were ordered for a gang have arrived, and the autoscaler stays silent.
+    - The nodes that were ordered for a gang have arrived but do not suffice, and the autoscaler orders no more.
 
-    Any other job keeps waiting for an answer, unless no answer can be expected. No answer is expected if the job's pool
-    has a fixed size, or if the job's pods seem to fit nodes that are held.
+    Any other job keeps waiting for the autoscaler's answer. But no answer can be expected if the job's pool has a fixed
+    size, or if its pods seem to fit nodes that are held for another job. Such a job may evict pods after `ANSWER_S`,
+    and keeps asking.
     """
     autoscaler, wait_s = ssn.part(Autoscaler), ssn.options.node_wait_s
     is_growing = state.active_at == inf
@@ -111,8 +117,11 @@ def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: R
 
 
 def let_go(ssn: Session, job: Job, state: ScaleUp, room: Room, cause: str, has_choice: bool = False) -> None:
-    """End a job's failed attempt to get nodes, and record the pool size that it reached and whether it left nodes
-    empty. Then ask for the next GPU type or topology domain if there is one, or else pause.
+    """End a job's attempt to get nodes as failed, for the reason `cause`.
+
+    If there is another GPU type to try, or with `has_choice` another topology domain, a new attempt begins at once.
+    Otherwise the job pauses. Two facts are recorded that decide when a pause ends: how many of the job's pods the pool
+    could hold, and whether the attempt kept new nodes empty.
     """
     if state.types:
         ask_for_types(ssn, job, state, state.types[1:] if ssn.steady < state.deadline else [])
@@ -136,12 +145,14 @@ def let_go(ssn: Session, job: Job, state: ScaleUp, room: Room, cause: str, has_c
 
 
 def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
-    """Update the state of a job whose attempt to get nodes has failed, and return whether to end the job's pause.
+    """Update the state of a job that pauses after a failed attempt to get nodes. Return whether the pause should end
+    now.
 
-    The pause ends if the job would fit a domain once that domain had grown back to its earlier size.
+    It ends if the job would fit once its pool had grown back to the largest size seen, for example because other jobs
+    have ended and their nodes were removed. With a topology constraint, each domain is judged separately.
 
-    If a queue capability blocks the job, the pause also ends after a day. No capability is held for such a job after a
-    failure, so otherwise the job would never ask again.
+    For a job that a queue capability keeps from asking, it also ends after a day. Capability is held only for jobs
+    without a failed attempt, so other jobs could otherwise take that capability for ever.
     """
     state.has_pool = state.has_pool or room.has_pool
     would_fit = max(room.capacity.values(), default=0.0) >= state.pods
@@ -159,9 +170,11 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
 
 
 def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
-    """Return whether a job may keep asking for empty nodes that its reservation depends on.
+    """Return whether a job with a reservation may keep asking for nodes, although its attempt to get them has failed.
 
-    It may for `node_wait_s` after its last attempt began, and indefinitely once the job is a day old.
+    Asking keeps the autoscaler from removing the empty nodes that are reserved for the job. That is allowed for
+    `node_wait_s` after the last attempt began, and without limit once the job is a day old. It is not allowed if other
+    pods use enough suitable nodes for the whole job, because the job can wait for those instead.
     """
     return room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S)
 

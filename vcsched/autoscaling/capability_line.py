@@ -1,5 +1,8 @@
-"""Holds a queue's capability for the jobs that would be running by now if their nodes existed. Otherwise the capability
-that a finished pod frees would always go to a job that fits the pod's node, whatever the job order."""
+"""Keeps a queue's capability for the jobs that are next in line, but need new nodes from an autoscaler.
+
+Suppose that a queue is at its capability, and one of its pods finishes. Without this module, the freed capability would
+always go to a job that fits an existing node. An earlier job that needs new nodes would never get its turn.
+"""
 
 from functools import partial
 from itertools import islice
@@ -34,9 +37,10 @@ class _Kind(NamedTuple):
 
 
 class CapabilityLine:
-    """Queues up the jobs that only a queue capability keeps from asking for nodes.
+    """A waiting line of the jobs that would ask for new nodes, if a queue capability did not forbid that.
 
-    It also reserves capability for the jobs that do ask, until their nodes arrive.
+    When capability becomes unused, the next jobs in line may ask. That capability is then held for them until their
+    nodes arrive.
     """
 
     _ssn: Session
@@ -65,7 +69,10 @@ class CapabilityLine:
                 del self._lines[kind]
 
     def open(self, plugin: Plugin, ssn: Session, awaiting: dict[Job, ScaleUp]) -> None:
-        """Let the next jobs in line ask for nodes, and hold the capability that they and the `awaiting` jobs need."""
+        """Start a session: let the next jobs in line ask for nodes, and hold the capability that they need.
+
+        Capability is also held for the `awaiting` jobs, which have asked already and wait for their nodes.
+        """
         self._ssn, self._held, self._called = ssn, {}, set()
         self._holders, self._placed, self._is_open = {}, 0, True
         if self._lines and self._changes != ssn.cluster_state.changes:
@@ -77,8 +84,11 @@ class CapabilityLine:
             ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._alike)
 
     def close(self) -> None:
-        """Release the held capability at the end of a session. Retry hints outlive the session, so stale holds would
-        otherwise keep jobs blocked if the next session has no autoscaler."""
+        """End a session, and stop holding capability for any job.
+
+        The retry hints of blocked jobs still read the holds after the session. If the autoscaler is gone by the next
+        session, `open` is not called again, and the old holds would keep those jobs blocked.
+        """
         self._is_open = False
 
     def _call_next(self) -> None:
@@ -116,7 +126,10 @@ class CapabilityLine:
         return self._min_priority(task), *self._ssn.limits.over(task.job or "")
 
     def _min_priority(self, task: Task) -> float:
-        """Return the lowest priority of the holds that count against a pod, or infinity if it ignores all holds."""
+        """Return the priority from which capability that is held for other jobs counts against this pod.
+
+        That is normally the priority of the pod's own job. Infinity means that the pod may use all held capability.
+        """
         job = task.job
         if job is None or job.partially_bound or nominated_node_name(task):
             return inf
@@ -125,8 +138,10 @@ class CapabilityLine:
         return inf if has_turn else float(job.priority)
 
     def _left(self, capabilities: list[Capability], priority: float, column: int) -> float:
-        """Return the least that any of `capabilities` has left after the holds of at least `priority`; inf without
-        holds.
+        """Return how much of the resource `column` is neither used nor held, under the tightest of `capabilities`.
+
+        Only what is held for jobs of at least `priority`, or for gangs that have just lost pods, is subtracted. A
+        capability of which nothing is held is ignored, so the result may be infinity.
         """
         if priority == inf or not self._is_open:
             return inf
@@ -143,7 +158,9 @@ class CapabilityLine:
         return left
 
     def _hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """Return a retry hint for the resource that a pod lacks, or None if the holds leave the pod enough."""
+        """Return a retry hint if a pod needs capability that is held for other jobs, or None if enough is left for the
+        pod.
+        """
         priority, over = self._min_priority(task), self._ssn.limits.over(task.job or queue.name)
         for column, amount in task.request.items:
             if amount > max(0.0, self._left(over, priority, column)):

@@ -27,7 +27,10 @@ def precedence(job: Job, state: ScaleUp) -> tuple[bool, int, float, float, str]:
 
 
 def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
-    """Return whether a pod's node selector and affinity do not contradict the labels of a pool."""
+    """Return whether a pod's node selector and node affinity could match a node pool with these labels.
+
+    `labels` maps a key to the values that the pool's nodes may have. A key that is not listed is assumed to match.
+    """
     return task is None or any(
         all(any(map(part.accepts, labels[part.key] or _ABSENT)) for part in parts if part.key in labels)
         for parts in rule_of(task.form).alternatives
@@ -46,11 +49,11 @@ def compete(one: Task | None, other: Task | None) -> bool:
 
 
 def preemptors_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Job]:
-    """Return the jobs that might evict a gang as soon as the gang starts.
+    """Return the pending jobs that might evict a gang as soon as the gang starts on its new nodes.
 
-    Call this when all the gang's nodes are ready, so that queue shares include these nodes. A job that still expects
-    new nodes counts only if the autoscaler has refused that job or the gang. Such a refusal shows that the pool is
-    full.
+    Call this when all the gang's nodes are ready, so that queue shares include these nodes. A job that waits for new
+    nodes of its own normally evicts nothing. It is returned only if the autoscaler has refused that job or the gang,
+    which shows that the pool is full.
     """
     if gang.partially_bound or not ssn.configuration.may_evict:
         return []
@@ -69,7 +72,11 @@ def preemptors_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[J
 
 
 def _is_reclaimable(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> bool:
-    """Return whether a gang risks reclaim: its queue would exceed its share once all jobs with ready nodes start."""
+    """Return whether a gang could be reclaimed once it starts on its new nodes.
+
+    That is the case if its queue would exceed its share once all the queue's jobs whose new nodes are ready have
+    started.
+    """
     queue = gang.queue
     if queue is None or not ssn.queue_shares.allow_borrowing or not (queue.reclaimable and ssn.configuration.reclaims):
         return False

@@ -1,7 +1,8 @@
 """Tells whether nodes are on their way for a pod, from the autoscaler's status and events.
 
-The status says which pools grow. Events are rate-limited, and name other pods in each loop, so they are never counted.
-An event only shows that the autoscaler has seen a job, which pool it chose, or why it refused.
+The status says which pools are growing. Events cannot say how many nodes are coming, because they are rate-limited and
+name different pods in each loop of the autoscaler. An event only shows that the autoscaler has seen a job, which pool
+it chose, or why it refused.
 """
 
 import re
@@ -30,10 +31,10 @@ _QUIET_S: Final = 300.0  # without a status, an order counts as growth for so lo
 
 
 class Growth:
-    """Tracks which node pools are growing, and for which pods.
+    """Tracks which node pools are growing, and which pods their new nodes will suit.
 
-    A Cluster Autoscaler node group states no labels, so it is known to suit only pods similar to those for which it
-    grew.
+    The Cluster Autoscaler does not publish the labels of a node group. So this class remembers the pods for which each
+    group was scaled up, and assumes that the group suits similar pods.
     """
 
     def __init__(self) -> None:
@@ -43,7 +44,11 @@ class Growth:
         self._ordered_at = -inf
 
     def update(self, cluster_state: ClusterState, now: float) -> None:
-        """Read which pools are growing. An autoscaler without a status has one pool, whose name is empty."""
+        """Read from the autoscaler's status which pools are growing.
+
+        An autoscaler without a status is treated as having one pool, named "". That pool counts as growing while nodes
+        are starting, and for some minutes after an order.
+        """
         pools, autoscaler = cluster_state.part(Autoscaler).growing_pools(), cluster_state.part(Autoscaler)
         has_order = now < self._ordered_at + _QUIET_S
         if not autoscaler.found.pools and (has_order or autoscaler.unfinished_nodes()):
@@ -53,10 +58,10 @@ class Growth:
         self._pools, self._suits = pools, {}
 
     def suits(self, cluster_state: ClusterState, task: Task, *, is_refused: bool) -> bool:
-        """Return whether a growing pool suits a pod.
+        """Return whether some growing node pool can be expected to bring nodes for this pod.
 
-        If it is unknown for which pods a node group grows, the group is assumed to suit the pod, unless the autoscaler
-        has refused this pod.
+        If no event has shown for which pods a node group is growing, it is assumed to suit every pod that the
+        autoscaler has not refused. `is_refused` says whether the autoscaler has refused this pod.
         """
         if (key := (task.form, is_refused)) not in self._suits:
             unknown = set() if is_refused else set(cluster_state.part(Autoscaler).found.groups).difference(self._buyers)
@@ -68,9 +73,9 @@ class Growth:
         return self._suits[key]
 
     def read_answers(self, cluster_state: ClusterState, job: Job, state: ScaleUp, shortfall: Shortfall) -> bool:
-        """Apply the autoscaler's new events about a job's pods to `state`.
+        """Record in `state` the autoscaler's new events about a job's pods: orders of nodes, and refusals.
 
-        Return whether it ordered nodes with the job's main resource.
+        Return whether the autoscaler has ordered nodes for the job's most expensive resource, such as its GPUs.
         """
         autoscaler, main = cluster_state.part(Autoscaler), shortfall.task
         pods = {pod: task for pod, task in autoscaler.request_pods.of(job).items() if task.node is None}
@@ -97,10 +102,11 @@ class Growth:
 
 
 def _relevant(text: str, task: Task, pools: tuple[NodePool, ...], has_pool: bool) -> str:
-    """Return the autoscaler's refusal `text` without the parts that do not concern the pod.
+    """Return a sentence that quotes the autoscaler's refusal `text`, without the parts that do not concern the pod.
 
     Karpenter names every full NodePool, so the parts about pools that the pod cannot use are dropped. If some pool is
-    known to suit the pod (`has_pool`), messages about mismatches are dropped too, because they concern other pools.
+    known to suit the pod (`has_pool`), complaints that the pod does not match a pool are dropped too, because they
+    concern other pools.
     """
     others = {pool.name for pool in pools if not could_use(task, pool.labels)}
     causes = [cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]

@@ -1,4 +1,8 @@
-"""Builds request pods, which ask an autoscaler for nodes on behalf of a user's pod and copy only its constraints."""
+"""Builds the specs of request pods.
+
+A request pod is a stand-in that never runs, and exists only so that an autoscaler adds a node for a user's pod. It
+copies only the user's pod's requests and scheduling constraints.
+"""
 
 from typing import TYPE_CHECKING, Any, Final
 
@@ -26,7 +30,10 @@ _RESTRICTED: Final = {
 
 
 def can_be_requested(task: Task) -> bool:
-    """Return whether a request pod can stand for a pod: not if the pod has device claims or requires named nodes."""
+    """Return whether a request pod can ask an autoscaler for a node in place of this pod.
+
+    It cannot if the pod has ResourceClaims, or if its node affinity requires nodes by name.
+    """
     terms = rule_of(task.form).terms
     return task.devices is None and (terms is None or any(not term.names for term in terms))
 
@@ -46,9 +53,10 @@ def terms_of(ssn: Session, task: Task) -> list[list[Requirement]]:
 def request_for(
     ssn: Session, job: Job, task: Task, further: list[Requirement], *, or_untyped: bool = False
 ) -> NodeRequest:
-    """Return a request pod for a node that can run `task` and meets the `further` label requirements.
+    """Return a request pod, which asks an autoscaler for a node that can run `task` and meets the label requirements in
+    `further`.
 
-    With `or_untyped`, a node without a GPU type label is accepted in place of the required type.
+    With `or_untyped`, a node that has no GPU type label is accepted too, even if `further` requires a type.
     """
     untyped = [each for each in further if each.key != GPU_PRODUCT] + [requirement(GPU_PRODUCT, DOES_NOT_EXIST)]
     amounts = quantities({name: n for name, n in task.form.as_asked().request.by_name.items() if n and name != PODS})

@@ -1,4 +1,8 @@
-"""Estimates what an autoscaler's pools can provide before a pod asks. Only Karpenter describes its pools."""
+"""Estimates which pods, and how many, an autoscaler's node pools could provide nodes for, without asking the
+autoscaler.
+
+Only Karpenter publishes the labels, taints and limits of its pools.
+"""
 
 from collections import Counter
 from contextlib import suppress
@@ -31,15 +35,21 @@ NODES: Final = "nodes"  # a resource in the limits of a NodePool
 
 
 class Obstacle(NamedTuple):
-    """The reason why a job cannot get its nodes. `is_certain` is False if unknown instance types might suffice."""
+    """Why an autoscaler's node pools cannot provide the nodes that a job needs.
+
+    `is_certain` is False if the pools might suffice after all, with kinds of nodes that have not been seen yet.
+    """
 
     sentence: str
     is_certain: bool
 
 
 def pools_for(cluster_state: ClusterState, task: Task, *, guesses: bool = True) -> list[NodePool]:
-    """Return the pools whose labels and taints allow a pod; their instance types are unknown. With `guesses`, a GPU pod
-    gets only the pools that show signs of having its GPU resource, if any pool does."""
+    """Return the node pools whose labels and taints allow a pod. Whether their nodes are large enough is not checked.
+
+    With `guesses`, the result for a GPU pod is narrowed to the pools that seem to have its kind of GPU, judged by their
+    taints, labels, limits and existing nodes. If no pool seems to, the result is not narrowed.
+    """
     pools = [
         pool for pool in cluster_state.part(Autoscaler).found.pools or (NodePool(),) if could_use(task, pool.labels)
     ]
@@ -86,11 +96,12 @@ def has_one_size(pool: NodePool) -> bool:
 
 
 class Ceiling:
-    """An estimate of how many pods like `task` the cluster could hold when empty.
+    """An estimate of how many pods like `task` the cluster could hold, if it were empty and its node pools had grown to
+    their limits.
 
     - `pods`: how many such pods the job needs.
-    - `slots`: how many fit each existing node.
-    - `likely`: how many fit once the pools have grown to their limits, with nodes of the sizes seen so far.
+    - `slots`: how many fit each existing node, if it is empty.
+    - `likely`: the estimate itself. It assumes that new nodes have the sizes seen so far.
     """
 
     def __init__(self, cluster_state: ClusterState, usable: Usable, job: Job, task: Task, pods: int) -> None:
@@ -114,11 +125,13 @@ class Ceiling:
         return most
 
     def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
-        """Return the capacity of a pool's largest node; {} if it has no node or no longer lists that node's instance
-        type. The largest is used because this estimate is an upper bound; a trial adds the smallest suitable node
-        instead.
+        """Return the capacity of a pool's largest existing node, as the assumed size of the pool's new nodes.
+
+        `rows` are the pool's nodes. Return {} if none has the pod's main resource, or if the pool no longer lists the
+        instance type of the largest.
         """
         state = self._state
+        # The largest, because the estimate is an upper bound. A trial adds the smallest suitable node instead.
         offered = state.nodes.alloc[state.space.index[self.resource], rows]
         node = state.node_at[int(rows[offered.argmax()])] if offered.any() else None
         own = "" if node is None else node.labels.get(INSTANCE_TYPE, "")
@@ -152,7 +165,11 @@ def _named(pools: list[NodePool], conjunction: str) -> str:
 
 
 def ceilings_of(cluster_state: ClusterState, usable: Usable, job: Job) -> list[Ceiling]:
-    """Return a `Ceiling` for each form among a job's needed pods, except for pods that run in a fixed-size pool."""
+    """Estimate how many of a job's pods the fully grown cluster could hold: one `Ceiling` for each form among the pods
+    that the job needs.
+
+    Pods for which the autoscaler adds no nodes, such as those of a fixed-size pool, are left out.
+    """
     needed = needed_tasks(job)
     counts, kinds = Counter([task.form for task in needed]), {task.form: task for task in needed}
     scaling = [task for task in kinds.values() if cluster_state.part(Autoscaler).adds_nodes_for(task)]
@@ -160,7 +177,7 @@ def ceilings_of(cluster_state: ClusterState, usable: Usable, job: Job) -> list[C
 
 
 def session_ceilings(ssn: Session, job: Job) -> list[Ceiling]:
-    """Return a `Ceiling` for each form among a job's needed pods; none if the cluster has no autoscaler."""
+    """Return `ceilings_of` a job in a session, or an empty list if the cluster has no autoscaler."""
     return ceilings_of(ssn.cluster_state, ssn.usable, job) if ssn.scale_ups.is_on else []
 
 

@@ -1,4 +1,7 @@
-"""Requests new nodes for a gang's pods on nodes that are marked for removal, before replacement pods exist."""
+"""Asks an autoscaler for new nodes when a gang runs on nodes that are marked for removal.
+
+The request is made before the gang loses its pods, so that their replacements need not wait for a node to boot.
+"""
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -25,7 +28,10 @@ class _Rank(NamedTuple):
 
 
 class Replacements:
-    """Requests nodes for gang pods on nodes marked for removal, until replacement pods exist or `node_wait_s` ends."""
+    """Keeps a request pod, which makes an autoscaler add a node, for each gang pod whose node is marked for removal.
+
+    A request ends when the pod's replacement exists, or after `node_wait_s`.
+    """
 
     def __init__(self) -> None:
         self._ranks: dict[Job, dict[str, _Rank]] = {}  # by uid
@@ -58,6 +64,10 @@ class Replacements:
 
 
 def _needs_request(task: Task, node: Node) -> bool:
-    """Return whether a pod on a leaving node needs a request pod. Karpenter itself buys nodes for unprotected pods."""
+    """Return whether vcsched must ask for a new node for a pod whose node is marked for removal.
+
+    It need not if Karpenter will move the pod: Karpenter itself buys nodes for pods without its do-not-disrupt
+    annotation.
+    """
     is_moved = KARPENTER_POOL in node.labels and task.pod.metadata.annotations.get(DO_NOT_DISRUPT) != "true"
     return (task.status in HOLDING or task.status == RELEASING) and not (task.is_placeholder or is_moved)

@@ -22,15 +22,15 @@ if TYPE_CHECKING:
 
 
 class Room(NamedTuple):
-    """How many pods of one form fit the nodes of each domain.
+    """How many pods of one form fit the present nodes, by topology domain. Without a topology, the only domain is "".
 
-    - `capacity`: how many pods fit if the nodes are empty.
+    - `capacity`: how many pods would fit if the nodes were empty.
     - `free`: how many pods fit now.
-    - `newest`: the creation time of the youngest node that has a free slot.
-    - `bought`: the autoscaler's nodes that have a free slot.
+    - `newest`: the creation time of the youngest node that fits such a pod now.
+    - `bought`: the nodes that fit such a pod now, and that the autoscaler may remove.
     - `has_pool`: whether any node of the autoscaler suits the form, even a full node.
 
-    A node that is being removed counts as used, because it may still count in its pool's size.
+    A node that is being removed is part of `capacity` but not of `free`, because it may still count in its pool's size.
     """
 
     capacity: dict[str, float]
@@ -43,7 +43,10 @@ class Room(NamedTuple):
         return self.capacity.get(domain, 0.0) - self.free.get(domain, 0.0)
 
     def empty_rows(self) -> set[int]:
-        """Return the rows of the `bought` nodes that run only daemon pods. Asking for nodes delays their removal."""
+        """Return the rows of the `bought` nodes that run only daemon pods.
+
+        The autoscaler would remove these nodes if no pending pod seemed to need them.
+        """
         return {node.row for node in self.bought if is_empty(node)}
 
 
@@ -52,7 +55,10 @@ def is_empty(node: Node) -> bool:
 
 
 def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatArray:
-    """Return, by node row, how many pods like `task` fit into `amounts` (float64[C, n]); 0 on unusable nodes."""
+    """Return, by node row, how many pods like `task` fit into `amounts` (float64[resources, nodes]).
+
+    The count is 0 for a node that the pod cannot use, or that is being removed.
+    """
     state = ssn.cluster_state
     slots = ssn.usable.pools().slots(task.form, ssn.usable.groups_of(job), amounts, state.health.runs_into(task))
     slots[state.attribute(is_leaving).select(slice(state.nodes.n)).where(bool)] = 0.0
@@ -60,9 +66,10 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
 
 
 def deceptive_nodes(ssn: Session, job: Job, task: Task) -> list[Node]:
-    """Return the nodes on which an autoscaler believes that a pod fits although it does not, so that it adds no node.
+    """Return the nodes on which a pod seems to fit as the autoscaler sees it, but on which it cannot start.
 
-    They are set aside, due for maintenance, or occupied by pods that the autoscaler ignores.
+    While such a node exists, the autoscaler adds none for the pod. These nodes are set aside, due for maintenance, or
+    occupied by pods that the autoscaler ignores.
     """
     state, autoscaler = ssn.cluster_state, ssn.part(Autoscaler)
     if not autoscaler.adds_nodes_for(task):
@@ -81,7 +88,10 @@ def deceptive_nodes(ssn: Session, job: Job, task: Task) -> list[Node]:
 
 
 def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
-    """Return the `Room` for a pod, with a domain for each value of `label`. Without a label, all nodes form one."""
+    """Count how many pods like `task` fit the present nodes, for each value of the node label `label`.
+
+    If `label` is "", all nodes count as one domain.
+    """
     state, n = ssn.cluster_state, ssn.node_table.n
     free = slots_of(ssn, job, task, np.maximum(state.nodes.idle[:, :n], 0.0))
     nodes = [node for row in np.flatnonzero(free).tolist() if (node := state.node_at[row]) is not None]
@@ -101,13 +111,19 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
 
 
 def _suited(node: Node, task: Task) -> bool:
-    """Return whether a pod could use a leaving node, but for the taints that came with its removal."""
+    """Return whether a pod could use a node that is being removed, if the node did not have the taints
+    of its removal.
+    """
     own = [each for each in node.obj.spec.taints if not each.key.startswith((*REMOVAL_TAINTS, TAINTS_OF_NODE_STATE))]
     return rule_of(task.form).matches(node.labels, "") and not untolerated(own, task.form.spec.tolerations)
 
 
 class Rooms:
-    """Cache of `Room` by form, node groups, maintenance and label. Any change of a node or its resources clears it."""
+    """Cache of `Room`s, which count how many pods fit the present nodes.
+
+    The key is the pod's form, its queue's node groups, the maintenance that the pod would run into, and the topology
+    label. Any change of a node or its resources clears the cache.
+    """
 
     def __init__(self) -> None:
         self._rooms: dict[Hashable, Room] = {}

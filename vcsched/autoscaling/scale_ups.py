@@ -1,6 +1,8 @@
-"""Decides which pending jobs ask an autoscaler for nodes. `attempts` says for how long.
+"""Decides which pending jobs ask an autoscaler for nodes. The module `attempts` decides for how long.
 
-Jobs are judged when a session closes, so a new job evicts nothing in its first session."""
+The decision is made when a session closes. A job may evict only once it is known that new nodes will not help it, so a
+new job evicts nothing in its first session.
+"""
 
 from functools import partial
 from math import floor, inf
@@ -93,10 +95,11 @@ class ScaleUps(NodeScaling):
         return bool(self._ssn.diagnoser.over_capabilities(job))
 
     def refuses_mixture(self, gang: Job, state: ScaleUp) -> bool:
-        """Make a gang ask for nodes of a single GPU type if its new nodes have mixed types. Return whether it now asks.
+        """If a gang's new nodes have mixed GPU types, make the gang ask for more nodes of a single type, and return
+        True.
 
-        Nothing happens if the nodes of one type already suffice. Call this when the gang's last node is ready. It acts
-        only once per gang.
+        Call this when the gang's last node is ready. Return False if the nodes of one type already suffice, or if the
+        gang has asked for a single type before.
 
         Types get mixed because an autoscaler knows nothing of gangs, and turns to another type when a node group is
         full.
@@ -111,8 +114,11 @@ class ScaleUps(NodeScaling):
         return True
 
     def give_way(self, gang: Job) -> list[Job]:
-        """Delay a gang whose last node is ready by one session, if other jobs might evict it right after its start.
-        Return those jobs, which may take the gang's nodes in this session."""
+        """Delay the start of a gang by one session, if other pending jobs might evict it right after its start.
+
+        Call this when the gang's last node is ready. Return those other jobs, which may take the gang's nodes in this
+        session. An empty list means that the gang is not delayed.
+        """
         ssn, states = self._ssn, self._states
         if preemptors := preemptors_of(ssn, gang, states):
             self._giving_way.append(gang)
@@ -125,23 +131,31 @@ class ScaleUps(NodeScaling):
 
     @override
     def could_grow_for(self, job: Job) -> bool:
-        """Return whether the autoscaler may buy nodes for a job, and no competing pod has found its pool full."""
+        """Return whether the autoscaler can be expected to add nodes for a job.
+
+        The answer is False if a pool that the job might use has proved to be at its maximum size, even for another job.
+        """
         task = None if job.scale_up is None else job.scale_up.task
         is_full = any(compete(task, full) for full in self._at_maximum)
         return not is_full and self._ssn.part(Autoscaler).may_buy_for(job)
 
     @override
     def has_order(self, job: Job) -> bool:
-        """Return whether queue capabilities let a job ask for nodes, and nodes are ordered or likely to be.
+        """Return whether new nodes are ordered for a job or are likely to be, and its queue's capabilities allow it to
+        ask for them.
 
-        Likely is enough, because an autoscaler does not report every order in an event.
+        A likely order counts because an autoscaler does not report every order in an event.
         """
         state = job.scale_up
         return state is not None and state.has_turn and (state.is_ordered or self.could_grow_for(job))
 
     @override
     def note_reservation(self, job: Job, awaited: Iterable[Task]) -> None:
-        """Clear the failed scale-ups of a job at its capability, if all `awaited` pods are in the job's own queue."""
+        """Let a job ask for nodes afresh, if its new reservation only waits for pods of its own queue to end.
+
+        `awaited` are the pods that the reservation waits for. This applies only to a job that a queue capability keeps
+        from asking. Its earlier failed attempts to get nodes are forgotten.
+        """
         state, is_own = job.scale_up, all(task.job and task.job.queue is job.queue for task in awaited)
         if is_own and state is not None and state.cause and (state.is_capped or state.is_denied):
             self._forget(job, state)
@@ -325,11 +339,11 @@ class ScaleUps(NodeScaling):
     def _asks(self, job: Job, state: ScaleUp) -> bool:
         """Return whether a job asks the autoscaler for nodes now.
 
-        A job asks during an attempt. After a failed attempt, two kinds of job may go on asking:
+        A job asks during an attempt. In the pause after a failed attempt, two kinds of job may go on asking:
 
-        - A job with a reservation.
-        - A single pod, unless another job waits for the same queue capability. Otherwise hopeless requests would fill
-          that capability for ever.
+        - A job with a reservation, so that the autoscaler does not remove its empty reserved nodes.
+        - A job that needs a single pod. It stops if another job waits to ask under the same queue capability, because
+          requests that are never met would otherwise use up that capability for ever.
         """
         if state.is_open or (state.keeps_asking and self._wanted.isdisjoint(self._ssn.limits.over(job))):
             return True

@@ -1,4 +1,8 @@
-"""Finds the pods of a job that lack nodes, and the queue and topology constraints that an autoscaler cannot see."""
+"""Works out which pods of a job need new nodes, and which labels those nodes must have.
+
+An autoscaler sees only a pod's own spec. It does not know the node groups and GPU type limits of the pod's queue, or
+the gang's topology constraint. Request pods, which are stand-ins that never run, state these as node affinity.
+"""
 
 from itertools import islice
 from math import inf
@@ -29,17 +33,19 @@ _CHOSEN_LABELS: Final = frozenset({
     keys.ZONE, keys.REGION, keys.OLD_ZONE, keys.OLD_REGION, keys.GPU_PRODUCT, keys.INSTANCE_TYPE,
     "cloud.google.com/gke-nodepool", "eks.amazonaws.com/nodegroup", "kubernetes.azure.com/agentpool",
 })  # fmt: skip
-"""The node labels whose values an autoscaler knows before it adds a node.
+"""The node labels whose values an autoscaler can choose when it adds a node.
 
-If asked for another label, such as a rack, it may add nodes until it reaches its maximum.
+Request pods must not require other labels, such as a rack. The autoscaler might then add unsuitable nodes until the
+pool reaches its maximum.
 """
 
 
 def domains_of(ssn: Session, job: Job) -> tuple[str, dict[Task, str]]:
-    """Return the node label of a job's hard topology constraint, and the value that each pod under it needs.
+    """Return which topology domain the new nodes of a job must be in, as (node label, required value for each pod).
 
-    The label is "" if an autoscaler cannot choose nodes by it. A pod's value is that of the nodes on which its part of
-    the gang runs, or "" if that part runs nowhere yet.
+    The label is that of the job's hard topology constraint. It is "" if there is none, or if an autoscaler cannot
+    choose nodes by it. A pod's value comes from the nodes on which the other pods under the same constraint run. It is
+    "" if none of them has a node yet.
     """
     layout = ssn.topology.layout(job)
     parts = [] if layout is None else list(layout.gang.walk())
@@ -63,8 +69,12 @@ def _label(part: GangPart) -> str:
 
 
 def requests_in_place(ssn: Session, job: Job, tasks: list[Task]) -> list[NodeRequest]:
-    """Return a node request for each of `tasks`, which already have nodes, if a request pod can stand for it. A pod
-    that is bound to a topology domain asks for a node in that domain; see `domains_of`."""
+    """Return request pods that ask an autoscaler for a node for each of `tasks`, although these pods already have
+    nodes.
+
+    A pod under a topology constraint asks for a node in its present domain (see `domains_of`). Pods for which
+    `can_be_requested` is false are left out.
+    """
     label, homes = domains_of(ssn, job)
     return [
         request_for(ssn, job, task, [Requirement(label, IN, (homes[task],))] if homes.get(task) else [])
@@ -74,8 +84,12 @@ def requests_in_place(ssn: Session, job: Job, tasks: list[Task]) -> list[NodeReq
 
 
 def requests_to_keep(ssn: Session, job: Job) -> list[NodeRequest]:
-    """Return request pods that prevent the scale-down of nodes which look empty, but are held for a job's later stage
-    or its pipelined pods. An autoscaler packs requests in its own way, so each held placeholder gets a request pod."""
+    """Return request pods that keep an autoscaler from removing nodes that look empty, but are held for this job.
+
+    Such nodes are held for the job's pipelined pods, or for the placeholders of a later stage. If one placeholder is on
+    such a node, all placeholders get a request pod, because the autoscaler may arrange the request pods on the nodes
+    differently than vcsched did.
+    """
     if not (job.awaits_stage or job.counts[PIPELINED]):
         return []
     unbound = [task for task in job.tasks.values() if task.node is not None and _is_unbound(task)]
@@ -94,11 +108,11 @@ def _looks_empty(node: Node | None) -> bool:
 class Shortfall:
     """The pods for which a job needs new nodes, and the constraints on those nodes.
 
-    - `needed`: the job's `needed_tasks`.
+    - `needed`: the pods that the job needs next (see `needed_tasks`).
     - `tasks`: the `needed` pods, plus further pending pods.
     - `task`: the needed pod with the largest request for the most expensive resource (GPUs first).
     - `pods`: the number of needed pods with the same request as `task`.
-    - `by_type`: for each GPU type that a capability limits, the most that `tasks` may take.
+    - `by_type`: for the column of each GPU type that a capability limits, the most GPUs that `tasks` may take.
     """
 
     def __init__(self, ssn: Session, job: Job) -> None:
@@ -133,7 +147,11 @@ class Shortfall:
         self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
 
     def next_domain(self, room: Room, refused: set[str]) -> str:
-        """Return the domain to ask for: where the job runs, or else the one with most free slots; "" if unknown."""
+        """Return the topology domain, such as a zone, in which to ask for new nodes, or "" if none is known.
+
+        If the job already runs in a domain, that is the result. Otherwise it is the domain that fits the most of the
+        job's pods now, leaving out the domains in `refused`.
+        """
         ssn, label = self._ssn, self.label
         if not self.has_choice:
             return self._homes.get(self.task, "")
@@ -148,8 +166,12 @@ class Shortfall:
         return max(sorted(known), key=merit, default="")
 
     def requests(self, tasks: list[Task], room: Room, domain: str, refused: set[str]) -> list[NodeRequest]:
-        """Return request pods for those `tasks` that are placeholders, or have constraints that an autoscaler cannot
-        see. While no domain is known, return one request pod for any node, whose label then reveals a domain."""
+        """Return the request pods that ask an autoscaler for nodes on behalf of `tasks`.
+
+        A pod needs one only if it is a placeholder, or if the job has constraints that the autoscaler cannot see in its
+        pods. The nodes are requested in `domain`. If the job needs a domain but none is known yet, return a single
+        request pod for a node outside the `refused` domains. That node's label will reveal a domain.
+        """
         ssn, job = self._ssn, self._job
         if self._awaits_removal:
             return []
@@ -166,13 +188,19 @@ class Shortfall:
         ]
 
     def conditions(self, task: Task, domain: str, number: int = 0) -> list[Requirement]:
-        """Return the node labels that the queue and topology require for `task`, which is at `number` in `tasks`."""
+        """Return the label requirements that the job's queue and topology put on a new node for `task`.
+
+        `domain` is the topology domain that the job asks for. `number` is the pod's index in `self.tasks`, which
+        matters if a capability allows a GPU type to only some of the pods.
+        """
         value = (self._homes[task] or domain) if task in self._homes else ""
         return self._of_queue(number) + ([Requirement(self.label, IN, (value,))] if value else [])
 
     def _keeping_mixture(self, room: Room, domain: str) -> list[NodeRequest]:
-        """Return request pods that keep a gang's nodes of other GPU types from being removed while it asks for
-        `domain`. The gang starts on those nodes if it cannot get enough of a single type.
+        """Return request pods that keep a gang's nodes of other GPU types from being removed, while the gang asks for
+        the single type named in `domain`.
+
+        The gang starts on the mixed nodes if it cannot get enough of one type.
         """
         if not (self.can_request and self._job.scale_up is not None and self._job.scale_up.types):
             return []
@@ -184,13 +212,15 @@ class Shortfall:
         return any(all(part.accepts(value) for part in term if part.key == label) for term in terms_of(self._ssn, task))
 
     def _node_groups(self) -> list[Requirement]:
-        """Return the requirement that a new node is in one of the queue's node groups.
+        """Return the requirement that a new node is in one of the queue's node groups, or [] if the queue has no such
+        limit.
 
-        The requirement is left out if all of these hold:
+        An autoscaler may know the node group label only from existing nodes, and would then refuse every pod that
+        requires it. The requirement is therefore dropped if all of these hold:
 
         - An earlier attempt has failed.
         - No existing node suits the pod.
-        - No pool lists the node group label. An autoscaler may know that label only from existing nodes.
+        - No pool lists the node group label.
         """
         ssn, groups, state = self._ssn, self._ssn.usable.groups_of(self._job), self._job.scale_up
         if not groups or None in groups:
@@ -201,16 +231,21 @@ class Shortfall:
         return [requirement(keys.NODE_GROUP, IN, [group for group in groups if group])]
 
     def _other_than(self, nodes: list[Node]) -> list[Requirement]:
-        """Return the requirement that a node is none of `nodes`, if the autoscaler accepts that."""
+        """Return the requirement that a new node's hostname is none of those of `nodes`.
+
+        Return [] if there are too many nodes to list, or if the autoscaler is not the Cluster Autoscaler. Karpenter
+        rejects such a requirement.
+        """
         names = [node.labels.get(keys.HOSTNAME, node.name) for node in nodes]
         is_accepted = self._is_for_groups and 0 < len(names) <= MOST_EXCLUDED
         return [requirement(keys.HOSTNAME, NOT_IN, names)] if is_accepted else []
 
     def _count_types(self) -> None:
-        """Compute how many pods may ask for each limited GPU type that the job accepts but does not require.
+        """Work out how many of the job's pods may ask for nodes of each GPU type that a queue capability limits.
 
-        If a type's limit covers only a part of the gang, the gang asks for it only after an attempt without it has
-        failed.
+        This concerns only types that the pods accept but do not require. If the capability of a type is too small for
+        the whole gang, the gang first asks without that type. After a failed attempt, as many pods as the capability
+        allows ask for it.
         """
         ssn, request, state = self._ssn, self.task.request, self._job.scale_up
         for column in [column for types in ssn.type_columns.of_base.values() for column in types]:

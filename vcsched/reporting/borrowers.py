@@ -1,6 +1,6 @@
-"""Builds notes about borrowing for a pending job.
+"""Builds the notes about borrowing that are added to a pending job's reason.
 
-A note says either which queues have borrowed the share of the job's queue, or that the job would have to borrow.
+A note says either which queues have borrowed the share of the job's queue, or that the job itself would have to borrow.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -25,8 +25,10 @@ NAMED: Final = 2
 
 
 class Borrowers:
-    """Finds the queues that use more than they deserve in one session. Borrowers are cached by resource. An instance is
-    valid until a queue or the set of resources changes."""
+    """Finds the queues that use more than they deserve, according to the shares of one session.
+
+    Results are cached by resource. An instance is valid until a queue or the set of resources changes.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.queue_shares, ssn.configuration.reclaims
@@ -35,8 +37,11 @@ class Borrowers:
         self._by_column: dict[int, dict[Queue, float]] = {}
 
     def owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float]:
-        """Return how much of resource `name` each other queue has borrowed, largest first. The result is empty if
-        `queue` would exceed its own share with `amount` more."""
+        """Return the queues from which `queue` could reclaim the resource `name`, with how much each has borrowed,
+        largest first.
+
+        The result is empty if `queue` would exceed its deserved share with `amount` more.
+        """
         return self._owing(queue, name, amount) or {}
 
     def _owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float] | None:
@@ -67,11 +72,11 @@ class Borrowers:
         return shares
 
     def beyond_share(self, queue: Queue, name: str, amount: float) -> list[Why]:
-        """Return a note if `queue` would exceed its share with `amount` more of the resource `name`, and so cannot
+        """Return a note if `amount` more of the resource `name` would take `queue` beyond its share, so that it cannot
         reclaim.
 
-        No note is given if the queue's share of CPU or memory is 0, because only the devices of such a queue are
-        compared with its share.
+        The list is empty otherwise. It is also empty for CPU or memory if the queue's share of that resource is 0,
+        because only the devices of such a queue are compared with its share.
         """
         if not self._reclaims or (shares := self._shares_of(name)) is None:
             return []
@@ -84,9 +89,10 @@ class Borrowers:
         return [messages.WOULD_BORROW(queue=queue.name, total=human(name, used + amount), **facts)]
 
     def notes(self, queue: Queue, name: str, amount: float, kinds: Sequence[PodKind] = ()) -> list[Why]:
-        """Return notes for a job of `queue` that needs `amount` of the resource `name`.
+        """Return notes that say which queues have borrowed the share of `queue`, and what prevents reclaiming it.
 
-        The notes say which queues have borrowed the share of `queue`, and what prevents reclaim.
+        The notes are for a job of `queue` that needs `amount` of the resource `name`. `kinds` are the pods that the job
+        needs.
         """
         owing = self._owing(queue, name, amount)
         if not owing:

@@ -20,7 +20,10 @@ if TYPE_CHECKING:
 
 
 def over_capabilities(cache: SchedulerCache, job: Job, needs: Needs | None) -> list[Why]:
-    """Return a reason for each capability that a job would exceed. Resources held for other jobs count as unused."""
+    """Return a reason for each capability that a job would exceed with `needs`, by default its current needs.
+
+    Resources that are only held for the unbound pods of other jobs do not count as used.
+    """
     state = cache.cluster_state
     if not state.limits.over(job):
         return []

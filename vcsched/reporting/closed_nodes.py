@@ -16,7 +16,10 @@ if TYPE_CHECKING:
 
 
 def closed_nodes(state: ClusterState, demand: JobDemand) -> list[Why]:
-    """Return at most one note on nodes that are set aside, and one on maintenance."""
+    """Return notes on the nodes that would suit a job's pods, but are set aside or due for maintenance.
+
+    There is at most one note for each of these two causes.
+    """
     set_aside: Why | None = None
     due: Why | None = None
     for kind in demand.kinds if state.health.is_active else []:

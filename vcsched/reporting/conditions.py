@@ -1,8 +1,9 @@
 """Writes the status of a PodGroup: phase, counts and conditions.
 
-Only one of the conditions `Scheduled` and `Unschedulable` is True, and that one is the newest. The other is set to
-False. So `kubectl wait`, and controllers that read the newest condition, see the current state (spec 09 §2). The
-conditions of other writers are copied from the last watch event, because our write in flight may have older ones.
+When one of the conditions `Scheduled` and `Unschedulable` becomes True, the other is set to False, and the True one is
+listed last. `kubectl wait`, and controllers that read only the last condition, then see the current state (spec 09 §2).
+Conditions that other controllers own are copied from the last watch event, and not from the last status that vcsched
+sent, which may be older.
 """
 
 from typing import TYPE_CHECKING
@@ -28,8 +29,8 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnos
     """Write a PodGroup's status if it differs from the last one seen or sent. Return whether it was written.
 
     - `found`: the conditions that plugins set in this session.
-    - `why`: the job's diagnosis.
-    - `told`: whether the diagnosis is due to be reported. Only then is the condition `Unschedulable` set from it.
+    - `why`: why the job waits.
+    - `told`: whether `why` is due to be reported now. Only then is the condition `Unschedulable` updated.
     """
     assert job.obj is not None
     ours = job.conditions_sent
@@ -51,7 +52,10 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnos
 
 
 def write_group_conditions(ssn: Session, job: Job, why: Diagnosis, *, told: bool) -> None:
-    """Set conditions on a job's `scheduling.k8s.io` PodGroups: scheduled, unschedulable or preempted (spec 10 §5)."""
+    """Set conditions on a job's `scheduling.k8s.io` PodGroups: scheduled, unschedulable or preempted (spec 10 §5).
+
+    `why` says why the job waits. It is written only if `told` is set, which means that it is due to be reported.
+    """
     assert job.derived is not None
     writer, counts = ssn.part(StatusWriter), job.counts
     if job.obj is not None and counts[BOUND] + counts[RUNNING] + counts[SUCCEEDED] >= max(1, job.min_available):
@@ -76,8 +80,11 @@ def says_scheduled(job: Job) -> bool:
 
 
 def _unschedulable(ssn: Session, job: Job, found: Listed, why: Diagnosis) -> PodGroupCondition:
-    """Build the `Unschedulable` condition: Volcano's message, followed by the sentence of `why`. The message may be
-    built here, because the gang plugin sets no condition for a PodGroup without pods or queue."""
+    """Build a PodGroup's `Unschedulable` condition. Its message is Volcano's text, followed by the sentence of `why`.
+
+    `found` has the conditions that plugins set in this session. Volcano's text is built here if necessary, because the
+    gang plugin sets no condition for a PodGroup that has no pods or no queue.
+    """
     ours = next((each for each in found if each.type == REASON_UNSCHEDULABLE), None)
     whole = ssn.compat.whole_texts
     text = ours.message if ours is not None and whole else texts.gang_message(job.counts[PENDING], job, whole=whole)
@@ -88,7 +95,8 @@ def _unschedulable(ssn: Session, job: Job, found: Listed, why: Diagnosis) -> Pod
 
 
 def _with_condition(ssn: Session, job: Job, ours: Listed, new: PodGroupCondition) -> Listed:
-    """Return the conditions `ours` with `new` added, unless the PodGroup already has `new`.
+    """Return `ours`, the conditions that vcsched writes, with `new` added. If the PodGroup already has `new`, return
+    `ours` unchanged.
 
     If `new` sets `Scheduled` to True, `Unschedulable` is set to False, and the other way round.
     """

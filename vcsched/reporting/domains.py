@@ -42,10 +42,11 @@ def is_confined(why: Why | None) -> bool:
 
 
 def recounted(supply: Supply, demand: JobDemand, why: Why, *, lacks_nodes: bool) -> Why:
-    """Return the topology reason `why`, updated with how many pods fit now.
+    """Return the topology reason `why` of a gang, updated with how many of its pods fit the best domain now.
 
-    The reason asks autoscalers for nodes only if the whole cluster is short of nodes (`lacks_nodes`). An autoscaler
-    cannot choose the domain of a new node.
+    If the whole cluster is short of nodes (`lacks_nodes`), the reason gets the code `no room`, which makes autoscalers
+    add nodes. Otherwise it keeps the code `topology`, which does not, because an autoscaler cannot choose the domain of
+    a new node.
     """
     if why.domain is not None and len(demand.kinds) == 1:
         kind = demand.kinds[0]

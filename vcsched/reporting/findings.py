@@ -1,4 +1,7 @@
-"""Compares what a job needs with what the nodes have. Identical pending jobs share one cached shortage."""
+"""Compares what a pending job needs with what the nodes have, to explain why the job waits.
+
+If the job lacks free resources, that result is cached and shared with identical jobs.
+"""
 
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Final
@@ -33,8 +36,11 @@ class Finding:
 
 
 class Findings:
-    """Cache of resource shortages by job signature, cleared when an object, a hold or a node's resources change. Other
-    findings are not cached, because their messages depend on the job's own pods."""
+    """Computes the `Finding` of pending jobs, and caches those that report too few free resources.
+
+    The key is the job's signature. The cache is cleared when an object, a hold or a node's resources change. Other
+    findings are not cached, because their messages depend on the job's own pods.
+    """
 
     def __init__(self, supply: Supply) -> None:
         self._supply = supply
@@ -62,7 +68,8 @@ class Findings:
     def _signature(self, job: Job) -> Hashable | None:
         """Return the cache key of a job: every field that `Supply.demand_of` and `shortage` read.
 
-        Return None if the job has placed pods or filter results, since no other job can be identical then.
+        Return None, which means "do not cache", if the job has placed pods or recorded filter failures. The finding
+        then depends on these too.
         """
         if job.fit_errors or not job.is_all_pending():
             return None

@@ -20,10 +20,10 @@ if TYPE_CHECKING:
 
 
 def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) -> Why | None:
-    """Return a reason that names a hold on a node that a job needs; None if no hold is in the way.
+    """Return a reason that names the hold which keeps a job off a node that it needs, or None if no hold does.
 
     The job needs a held node in two cases: its pods would fit if there were no holds, or filters refuse all other
-    nodes.
+    nodes. If `domain` is given, the pods must fit into one topology domain.
     """
     table, state, now = supply.cache.withheld.table(), supply.state, supply.cache.clock()
     for kind in demand.kinds if len(table.rows) else ():
@@ -50,9 +50,10 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
 
 
 def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
-    """Return a job's `refusal` by admission or by a capability.
+    """Return `refusal`, the reason why admission or a queue capability refused a job, reworded if a hold is the real
+    cause.
 
-    If the only cause is resources that are held for another job, the refusal is reworded to name that other job.
+    The new wording names the other job for which the capability or the cluster's resources are held.
     """
     if refusal.holder and (known := _hold_of(cache, refusal.holder)) is not None:
         return messages.QUEUE_HELD(
@@ -70,9 +71,9 @@ def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
 
 
 def with_holder(cache: SchedulerCache, job: Job, denial: Why) -> Why:
-    """Return `denial`, the reason why a job may not request new nodes.
+    """Return `denial`, the reason why a queue capability keeps a job from asking an autoscaler for nodes.
 
-    If another gang's hold is the cause, the reason is reworded to name that gang.
+    If that capability is held for another gang, the reason is reworded to name that gang.
     """
     if not denial.holder or (hold := _hold_of(cache, denial.holder)) is None:
         return denial
@@ -85,7 +86,10 @@ def _hold_of(cache: SchedulerCache, key: str) -> Hold | None:
 
 
 def _size(hold: Hold) -> str:
-    """Return a clause that gives the holding job's minimum of its most valuable resource, or "" if it has none."""
+    """Return a clause such as "; that job needs cpu 8" about the job for which resources are held.
+
+    It names the most expensive resource in that job's minimum. Return "" if the job states no minimum resources.
+    """
     minimum = (hold.job.min_resources if hold.job is not None else None) or {}
     return "".join([f"; that job needs {name} {human(name, minimum[name])}" for name in costliest_first(minimum)[:1]])
 

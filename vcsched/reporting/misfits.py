@@ -26,7 +26,7 @@ _USABLE: Final = " that it can use"
 
 
 def misfit(supply: Supply, demand: JobDemand) -> Why | None:
-    """Return why one of a job's needed pods fits no node, even an empty one, or None."""
+    """Return a reason if one of the pods that a job needs would fit no node, even an empty one; otherwise None."""
     if not supply.state.nodes_by_name:
         return messages.NO_NODE()
     usage = supply.cache.usage
@@ -60,7 +60,9 @@ def _beside_daemons(supply: Supply, kind: PodKind) -> Why | None:
 
 
 def too_few_nodes(supply: Supply, demand: JobDemand) -> Why | None:
-    """Return why a job's usable nodes could not hold all its needed pods at once even if empty, or None."""
+    """Return a reason if the nodes that a job can use are too few for all the pods that it needs, even when empty;
+    otherwise None.
+    """
     job, needs = demand.job, demand.needs
     for name in costliest_first(needs.amounts):
         if needs.amounts[name] > (total := supply.total(demand.nodes_for(name), name)):
@@ -125,7 +127,7 @@ def _too_large(supply: Supply, task: Task, selected: BoolArray) -> Why | None:
 
 
 def _way_out(supply: Supply, job: Job, task: Task | None) -> dict[str, str]:
-    """Return two facts for a message about a job that has too few usable nodes.
+    """Return two pieces of text for the message about a job that has too few usable nodes, by their placeholder names.
 
     - `advice`: how to get more nodes.
     - `others`: why the other nodes are unusable, such as " (others are cordoned)"; or "".

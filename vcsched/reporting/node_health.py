@@ -20,7 +20,10 @@ log = logging.getLogger(__name__)
 
 
 class HealthReporter:
-    """Reports changes of node health. Remembers each node's lost devices, so that jobs are warned of a loss once."""
+    """Reports changes of node health in events and metrics.
+
+    It remembers which devices each node has lost, so that a job is warned of each loss only once.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache

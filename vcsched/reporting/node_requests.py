@@ -45,9 +45,9 @@ class Cap:
         return left
 
     def promised(self, ssn: Session, task: Task) -> FloatArray:
-        """Return, by resource, how much of the capability is kept for other gangs, so that `task` cannot use it.
+        """Return, by resource, how much of the capability is held for other gangs, so that `task` cannot use it.
 
-        These are the gangs with a reservation, and the gangs that have just lost pods.
+        Capability is held for gangs with a reservation, and for gangs that have just lost pods.
         """
         amounts = np.zeros(len(self.most))
         for column, amount in ssn.reservations.reserved_in(self.limit, task)[0].items():
@@ -58,9 +58,11 @@ class Cap:
 
 
 def lost_in(ssn: Session, capability: Capability) -> dict[int, float]:
-    """Return, by resource column, the total requests of the pods that gangs have just lost.
+    """Return how much of a capability to hold for gangs that have just lost pods: the requests of the lost pods, by
+    resource column.
 
-    A gang counts only if it is under `capability`, and has yet to ask an autoscaler for replacement nodes.
+    A gang counts only until it asks an autoscaler for replacement nodes. Gangs for which no autoscaler adds nodes do
+    not count.
     """
     lost: list[Request] = []
     for job in ssn.cluster_state.replacing:
@@ -88,9 +90,10 @@ class NodeRequests:
         self._of_job: dict[str, list[Cap]] = {}  # by job key: where it is granted or denied
 
     def begin(self, ssn: Session) -> None:
-        """Release the node requests of changed or deleted jobs. Call this before `ask`.
+        """Take back the capability that was granted to the node requests of changed or deleted jobs. Call this before
+        `ask`.
 
-        If a changed job's scale-up is in progress, its requests are renewed at once. Otherwise the next jobs in line
+        A changed job that is still waiting for its nodes gets its grant again at once. Otherwise the next jobs in line
         would get that capability too, and nodes would be bought twice.
         """
         state = ssn.cluster_state
@@ -149,7 +152,11 @@ class NodeRequests:
         return Denied({task.uid for task in tasks[count:]}, why)
 
     def left(self, ssn: Session, job: Job, column: int) -> float:
-        """Return how much of a resource a job may request new nodes for, after subtracting other jobs' requests."""
+        """Return how much of the resource `column` a job may ask an autoscaler for: its unused capability, minus what
+        other jobs have asked for.
+
+        Return infinity if no capability limits the resource.
+        """
         caps = [cap for cap in self._over(ssn, job) if cap.most[column] < np.inf]
         return min([float((cap.left() + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
 
@@ -171,9 +178,10 @@ class NodeRequests:
                 cap.asked = cap.asked - amounts
 
     def caps_that_changed(self, ssn: Session) -> list[Cap]:
-        """Return the `Cap` objects that cover a queue which changed in this session.
+        """Return the `Cap` of each capability whose usage may have changed in this session, because one of its queues
+        changed.
 
-        A `Cap` that has neither granted nor denied any request is left out.
+        Capabilities under which no job has been granted or denied a request for nodes are left out.
         """
         names = ssn.cluster_state.touched_queues if self._of_job else ()
         caps = [cap for cap in self._caps.values() if cap.granted or cap.denied] if names else []
@@ -192,7 +200,10 @@ class NodeRequests:
 
 
 def _short_of(task: Task, asked: list[float], left: list[float]) -> int:
-    """Return the column of a resource for which `asked` plus the task's request exceeds `left`; -1 if there is none."""
+    """Return the column of a resource in which a pod's request does not fit the capability, or -1 if the request fits.
+
+    `left` is what the capability has left, and `asked` is what the job's earlier pods already take of that.
+    """
     for column, amount in task.request.items:
         if amount > 0 and asked[column] + amount > left[column]:
             return column

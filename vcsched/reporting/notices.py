@@ -1,9 +1,9 @@
-"""Decides when a pending job's reason is reported, so that neither the API server nor the reader is flooded.
+"""Decides when a pending job's reason is reported, so that neither the API server nor the user is flooded.
 
-- A job's first obstacle is reported at once.
-- A different obstacle is reported after it has lasted some seconds. `Diagnosis.key` decides what is different.
-- If only the numbers in a reason change, as they do all the time, that is reported rarely, and only on the PodGroup.
-- A change in whether pods ask for nodes is reported at once, because autoscalers act in seconds.
+- The first reason why a job waits is reported at once.
+- A different reason is reported after it has lasted some seconds. `Diagnosis.key` decides what is different.
+- The numbers in a reason change all the time. Such changes are reported rarely, and only on the PodGroup.
+- A change in whether pods ask an autoscaler for nodes is reported at once, because autoscalers act in seconds.
 """
 
 from heapq import heappop, heappush
@@ -24,13 +24,16 @@ REPEAT_S = 600.0
 """The reason of a pending job is repeated after this time, with current numbers."""
 
 HOLDS_S = 5.0
-"""How long a different obstacle must last before it is reported."""
+"""How long a job must have waited for a new reason before that reason replaces the reported one."""
 
 INCOMPLETE_S = 60.0
 """How long a gang may lack pods before that is reported. Controllers create pods one by one, some after admission."""
 
 _CERTAIN = (messages.PODS_OVER_QUOTA, recovery.RELEASED)
-"""The reasons for missing pods that cannot be a controller's usual delay, and so do not wait for `INCOMPLETE_S`."""
+"""The reasons for missing pods that are reported without waiting for `INCOMPLETE_S`.
+
+That wait allows for a controller that is still creating the pods, which cannot be the cause in these cases.
+"""
 
 
 class Reminders:
@@ -44,9 +47,10 @@ class Reminders:
         heappush(self._due, (when, next(self._numbers), job.key, last))
 
     def collect(self, ssn: Session) -> None:
-        """Mark the jobs whose reminders are due as changed. A reminder is ignored if its job has had a newer report.
+        """Mark the jobs whose reminders are due as changed, so that this session checks their reasons again.
 
-        These jobs are also retried, so that the reported numbers are current.
+        These jobs are also tried again, so that the reported numbers are current. A reminder is ignored if its job's
+        reason has been reported again since the reminder was set.
         """
         while self._due and self._due[0][0] <= ssn.steady:
             _, _, key, last = heappop(self._due)
@@ -59,8 +63,8 @@ class Reminders:
 def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False) -> bool:
     """Return whether to report a job's diagnosis `found` now. If so, record the diagnosis as reported.
 
-    `is_setback` means that the job waits again while its PodGroup still shows `Scheduled`. In that case even a known
-    obstacle is reported again.
+    `is_setback` means that the job waits again while its PodGroup still shows `Scheduled`. The diagnosis is then
+    reported even if it repeats the last report.
     """
     last, now = job.verdict, ssn.steady
     asks = job.scale_up is not None and found.nodes_help
@@ -92,10 +96,12 @@ def has_lasted(ssn: Session, job: Job, last: LastReport, found: Diagnosis, *, is
 
 
 def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:
-    """Return whether a pod's condition must keep its old reason for now, and not change to `reason`.
+    """Return whether a pending pod's `PodScheduled` condition must keep its old reason for now, instead of changing to
+    `reason`.
 
-    Autoscalers read the reason, so it must not flap. A pod keeps `Schedulable` until the pod has fitted no node for
-    `HOLDS_S` seconds. A pod with any other reason never changes to `Schedulable`.
+    Autoscalers read the reason, so it must not flap. Volcano's reason `Schedulable`, which says that the pod itself
+    would fit, is kept until the pod has fitted no node for `HOLDS_S` seconds. A pod with any other reason never changes
+    to `Schedulable`.
     """
     marked: WrittenCondition | None = task.marked
     last = task.job.verdict if task.job is not None else None

@@ -1,4 +1,7 @@
-"""Reports and retries the jobs, queues and nodes that an internal error has stopped (see `model.object_faults`)."""
+"""Reports the jobs, queues and nodes on which the scheduler hit an internal error, and retries them.
+
+Until its retry succeeds, such an object is "stopped": it takes no part in scheduling (see `model.object_faults`).
+"""
 
 from typing import TYPE_CHECKING
 
@@ -21,7 +24,8 @@ if TYPE_CHECKING:
 
 
 def report_faults(cache: SchedulerCache, log: Faults) -> None:
-    """Log each new fault, and send an event for its object. Call this after a session.
+    """Log each new internal error, and send an event for the job, queue or node that caused it. Call this after a
+    session.
 
     Queues and nodes that were retried in that session without an error are returned to service.
     """
@@ -42,7 +46,11 @@ def report_faults(cache: SchedulerCache, log: Faults) -> None:
 
 
 def retry_faults(cache: SchedulerCache) -> None:
-    """Reread each stopped object whose retry is due, so that the next session tries it. Call this before a session."""
+    """Let the next session try again the jobs, queues and nodes that an internal error has stopped, once their retry is
+    due.
+
+    Call this before a session.
+    """
     faults, now = cache.cluster_state.object_faults, cache.steady()
     for subject in [subject for subject, at in faults.retry_at.items() if at <= now]:
         del faults.retry_at[subject]

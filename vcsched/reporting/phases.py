@@ -11,10 +11,11 @@ if TYPE_CHECKING:
 
 
 def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
-    """Return the phase of a job. `stuck` means that the gang plugin found the job unschedulable in this session.
+    """Return the phase of a job's PodGroup. `stuck` means that the gang plugin found the job unschedulable in this
+    session.
 
-    A completed job stays completed until it gets a new pod. A job that has run stays admitted as long as it has at
-    least one pod.
+    A completed job stays Completed until it gets a new pod. A running job that falls below its minimum goes back to
+    Inqueue, and so stays admitted. It goes back to Pending only if it has lost all its pods.
     """
     if job.counts[RUNNING] > 0 and stuck:
         return "Unknown"
@@ -37,8 +38,11 @@ def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
 
 
 def _has_lost_all(job: Job) -> bool:
-    """Return whether a job has run, but now has no pod that is on a node, pipelined or succeeded. Return False for a
-    recovering job, which stays admitted."""
+    """Return whether a job has run, but now has no pod that is on a node, is pipelined or has succeeded.
+
+    The answer is False for a gang that is recovering from a loss of pods (`Job.is_recovering`), so that it stays
+    admitted.
+    """
     has_run = job.phase in ("Running", "Unknown") or job.whole_with > 0
     return has_run and not readiness.ready(job.counts) and not job.counts[PIPELINED] and not job.is_recovering
 

@@ -18,7 +18,11 @@ if TYPE_CHECKING:
 
 
 def obstacle_of_objects(cache: SchedulerCache, job: Job) -> Why | None:
-    """Return a reason if a job has a fault or awaits other jobs, or its PodGroup or queue cannot be used."""
+    """Return why a job cannot be considered for scheduling at all, or None.
+
+    The scheduler may have failed on the job, the job may depend on other jobs, or its PodGroup or queue may be missing,
+    invalid or forbidden to it.
+    """
     if job.fault:
         return messages.JOB_FAULT(error=job.fault)
     if cache.refused and (refused := cache.refused.get(("PodGroup", job.key))) is not None:

@@ -29,8 +29,8 @@ def reserved(reservation: Reserved, now: float, *, is_guessed: bool) -> Why:
 def nominated(cache: SchedulerCache, job: Job) -> Why | None:
     """Return a reason if a gang only waits for other pods to terminate; otherwise None.
 
-    That is so if every pod that the gang lacks is pipelined. Between sessions, a pod counts as pipelined if its
-    nominated node has terminating pods.
+    That is the case if every pod that the gang still needs is pipelined. Between sessions, a pod counts as pipelined if
+    its nominated node has terminating pods.
     """
     nodes: list[Node] = []
     for task in job.tasks.values():

@@ -23,9 +23,10 @@ MOST_EXAMINED: Final = 2_000
 
 
 class ProtectedBorrowers:
-    """Finds the protected pods that prevent reclaim. An instance is valid for the results of one session.
+    """Finds the pods of other queues that prevent reclaim because they are protected from eviction, for example by a
+    PodDisruptionBudget.
 
-    It caches:
+    An instance is valid for the results of one session. It caches:
 
     - the reclaimable amounts, by queue, resource and amount;
     - the notes on blocked nodes, by kind of pod;
@@ -41,9 +42,10 @@ class ProtectedBorrowers:
         self._covered: dict[Job, dict[Task, str]] = {}
 
     def notes(self, owing: dict[Queue, float], name: str, amount: float) -> list[Why]:
-        """Return a note that names an eviction protection, if protections keep `amount` from being reclaimed.
+        """Return a note that names an eviction protection, if too few pods are unprotected to reclaim `amount` of the
+        resource `name`.
 
-        `owing` has the borrowed amount of each borrowing queue. The list is empty if enough is unprotected.
+        `owing` has the borrowed amount of each borrowing queue. The list is empty if enough can be reclaimed.
         """
         notes: list[Why] = []
         for queue, borrowed in owing.items():
@@ -60,9 +62,11 @@ class ProtectedBorrowers:
         return notes
 
     def on_nodes(self, home: Queue, owing: dict[Queue, float], kinds: Sequence[PodKind]) -> list[Why]:
-        """Return a note if protected pods of other queues are all that keeps reclaim from freeing nodes for a job.
+        """Return a note if reclaim could free enough nodes for a job, were it not for protected pods of other queues on
+        them.
 
-        `home` is the job's queue, and `kinds` are its pods. `owing` has the borrowed amount of each borrowing queue.
+        `home` is the job's queue, and `kinds` are the pods that it needs. `owing` has the borrowed amount of each
+        borrowing queue.
         """
         for kind in kinds:
             key = home, tuple(owing), kind.nodes, kind.task.request, kind.count
@@ -93,7 +97,8 @@ class ProtectedBorrowers:
         return notes if without >= kind.count else []
 
     def _in_the_way(self, home: Queue, owing: dict[Queue, float], row: int) -> list[tuple[Task, Queue, str]]:
-        """Return the pods of other queues that stand in the way of the queue `home` on the node in `row`.
+        """Return the pods of other queues that may have to leave the node in `row`, so that a job of the queue `home`
+        can use it.
 
         For a borrowing queue (one in `owing`), all evictable pods are listed. For any other queue, only the protected
         pods are. Each entry is (pod, its queue, name of its protection or "").
@@ -108,9 +113,8 @@ class ProtectedBorrowers:
         ]
 
     def _by_queue(self, row: int) -> dict[Queue, tuple[list[Task], list[Task]]]:
-        """Return, for each reclaimable queue, two lists of its pods on the node in `row`.
-
-        The first list has the pods whose status allows an eviction. The second has the protected pods from the first.
+        """Return the pods on the node in `row` by reclaimable queue, as (pods whose status allows an eviction, the
+        protected ones among them).
         """
         node = self._state.node_at[row]
         found: dict[Queue, list[Task]] = {}
@@ -123,7 +127,7 @@ class ProtectedBorrowers:
     def _covering(self, task: Task) -> str:
         """Return the name of the protection that keeps a pod from being evicted, or "".
 
-        The protection may be the pod's own. It may also come from another pod, if both are in their gang's minimum.
+        The pods of a gang's minimum can only be evicted together, so the protection of one of them covers them all.
         """
         job = task.job
         assert job is not None
@@ -138,10 +142,11 @@ class ProtectedBorrowers:
         return max(0, int(min(slots, default=0.0)))
 
     def _unprotected(self, queue: Queue, name: str, most: float) -> tuple[float, str]:
-        """Return how much of the resource `name` a queue's unprotected pods use, and which protection covers other
-        pods.
+        """Return (the amount of the resource `name` that a queue's unprotected pods use, the name of a protection of
+        its other pods).
 
-        Counting stops when the amount reaches `most`. The result is then (`most`, "").
+        The name is "" if no pod with that resource is protected. Counting stops at the amount `most`, or after
+        `MOST_EXAMINED` pods, and the result is then (`most`, "").
         """
         found, protection, examined = 0.0, "", 0
         for job in queue.jobs.values():

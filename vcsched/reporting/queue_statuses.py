@@ -1,10 +1,11 @@
 """Writes `status.allocated` of queues: what each queue and its descendants hold (spec 03 §16.5).
 
-The sums last across sessions. A queue whose jobs changed adds the difference to itself and its ancestors, so the cost
+The sums last across sessions. When a queue's usage changes, only that queue and its ancestors are updated, so the cost
 does not depend on the number of queues. With short jobs the sums change in every session, so a queue's status is
 written at most every `REST_S` seconds.
 
-A scheduler that sees only a part of the cluster writes no status, because its sums would be read as the whole.
+A scheduler that sees only a part of the cluster writes no status, because readers would take its partial sums for the
+queue's whole usage.
 """
 
 from collections import deque
@@ -128,9 +129,9 @@ class QueueStatuses:
 
 
 def charged_devices(cluster_state: ClusterState, queue: Queue) -> dict[str, int]:
-    """Return, by resource, how much shared card capacity a queue's pods were granted beyond what they are charged.
+    """Return, by resource, how much more of shared cards a queue's pods were granted than they are charged for.
 
-    The pods of the queue's descendants count too.
+    The queue's status reports the sum of both amounts. The pods of the queue's descendants count too.
     """
     found: dict[str, int] = {}
     for other, sums in cluster_state.part(SharedDevices).beyond_requests().items():

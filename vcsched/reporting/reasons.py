@@ -1,11 +1,15 @@
-"""Why a job waits. Conditions, events, metrics and all answers get that from `Diagnoser.diagnose`.
+"""Works out why a job waits. Conditions, events, metrics and all answers get that from `Diagnoser.diagnose`.
 
-A refusal names whichever check failed first, and a blocked job keeps it while the cluster changes. So capabilities,
-free resources and holds are judged again from the current state, for the whole gang. The order of causes is:
+The refusal that an action has recorded is not enough. It names only the first check that failed, and it goes stale
+while the job is blocked and the cluster changes. So capabilities, free resources and holds are judged again from the
+current state, for the whole gang. Causes are looked for in this order:
 
-    1. its objects, gates and queue state     4. a quota or capability
-    2. missing pods                           5. too few nodes, too few free resources, or a hold
-    3. a pod that no node could take          6. what a plugin or filter said at the last attempt
+1. the job's objects, its scheduling gates and its queue's state;
+2. missing pods;
+3. a pod that no node could take;
+4. a quota or capability;
+5. too few nodes, too few free resources, or a hold;
+6. what a plugin or filter said at the last attempt.
 """
 
 from math import inf
@@ -65,7 +69,9 @@ class Diagnoser:
         self.outage: Why | None = None
 
     def diagnose(self, job: Job, *, is_brief: bool = False) -> Diagnosis:
-        """Return why a job waits. With `is_brief`, costly notes that only the full sentence has are left out."""
+        """Return why a job waits. `is_brief` skips the notes that are costly to compute and appear only in the full
+        text.
+        """
         if self.outage is not None and job.is_waiting():
             return Diagnosis([self.outage])
         found, cache = self.on_present_nodes(job, is_brief=is_brief), self._cache
@@ -163,7 +169,9 @@ class Diagnoser:
         return None if fit is None else fit.unmet
 
     def _limits(self, demand: JobDemand) -> list[Why]:
-        """Return the reasons that more free resources would not remove: capabilities, quotas and other limits."""
+        """Return a job's reasons for waiting that would remain even with more free nodes: capabilities, quotas and
+        other limits.
+        """
         refusal, limits = demand.job.refusal, self.over_capabilities(demand.job, demand.needs)
         if refusal is None or refusal.message in messages.OVER_ANY_CAPABILITY:
             return limits
@@ -174,7 +182,11 @@ class Diagnoser:
     def _temporary_causes(
         self, demand: JobDemand, limits: list[Why], short: Why | None, fit: FitRecord | None
     ) -> list[Why]:
-        """Return why a job waits. Call this only for a job that would fit its usable nodes if they were empty."""
+        """Return the reasons why a job must wait although it would fit its usable nodes if they were empty.
+
+        `limits` are the limits that it exceeds, `short` is its lack of free resources, if any, and `fit` has the filter
+        results of its last attempt.
+        """
         job, refusal = demand.job, demand.job.refusal
         domain = None if refusal is None else refusal.domain
         held = None if short or is_confined(refusal) else held_on_nodes(self.supply, demand, domain)
@@ -193,8 +205,8 @@ class Diagnoser:
     def _held_or_refused(self, job: Job, held: Why | None) -> list[Why]:
         """Return why a job waits although enough resources are idle and no limit is exceeded.
 
-        There are two possible causes: `held`, which is a hold on the job's nodes, and the refusal from the job's last
-        attempt. The refusal is left out if the hold explains it.
+        There are two possible causes. `held` says that the job's nodes are held for another job. `job.refusal` says
+        what refused the job at its last attempt, and is left out if it only follows from the hold.
         """
         refusal = None if job.refusal is None else held_in_sums(self._cache, job, job.refusal)
         if held is None or refusal is None:
@@ -205,7 +217,11 @@ class Diagnoser:
         return [held, refusal] if is_separate else [held]
 
     def _with_advice(self, demand: JobDemand, limits: list[Why]) -> list[Why]:
-        """Return the reasons `limits`. If raising a capability is sure to start the job, return that advice instead."""
+        """Return `limits`, the reasons that name the limits which a job exceeds.
+
+        If the only limit is a capability, and raising it is sure to start the job, return a reason that advises this
+        instead.
+        """
         if len(limits) > 1 or limits[0].message is not messages.OVER_CAPABILITY:
             return limits
         widest = self._state.limits.over(demand.job)[-1]

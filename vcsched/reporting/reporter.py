@@ -27,7 +27,11 @@ class Reporter:
         self.node_requests, self.review = NodeRequests(), Review()
 
     def report_holds(self, ssn: Session) -> list[Task]:
-        """Record the session's unbound placements as holds, and return their tasks. Call before they are undone."""
+        """Record as holds the pods that the session has placed but not bound, such as pipelined pods, and return their
+        tasks.
+
+        Call this before the session undoes these placements.
+        """
         return report_placements(self._cache, ssn)
 
     def write(self, ssn: Session, unbound: list[Task]) -> None:

@@ -1,9 +1,11 @@
 """Finds the blocked jobs whose reason for waiting has changed, although the jobs themselves have not.
 
-Retry conditions say when a job may start, but not when it begins to wait for something else. So after any change, the
-waiting jobs are diagnosed again. They are grouped by similarity, and one job of each group is sampled at a time. If
-that job has a new reason code, its whole group becomes *urgent*, and is diagnosed first. When a node changes, all jobs
-become urgent. Rate limits bound both the CPU time and the resulting writes.
+A blocked job is retried only when it might start. Its reason can change earlier, for example from a full queue to a
+full cluster. So after any change in the cluster, the waiting jobs are diagnosed again.
+
+To save time, similar jobs form a group, of which one job is diagnosed at a time. If that job has a new reason code, the
+rest of its group becomes *urgent*, and is diagnosed first. When a node changes, all jobs become urgent. Rate limits
+bound both the CPU time and the resulting writes.
 """
 
 from collections import OrderedDict
@@ -22,19 +24,30 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
 
 JOBS_PER_S: Final = 4
-"""How many non-urgent jobs are diagnosed per second. The rate is low, as pods always come and go in a full cluster."""
+"""How many waiting jobs are routinely diagnosed again per second, not counting urgent ones.
+
+The rate is low because this work never ends: a busy cluster changes all the time.
+"""
 BATCH: Final = 100
-"""The most urgent jobs to diagnose in one session. Non-urgent jobs have a separate limit of the same size."""
+"""The maximum number of urgent jobs that one session diagnoses. Other jobs have a separate limit of the same size."""
 BURST: Final = 5_000
-"""How many jobs can become urgent because a similar job has a new reason. The budget refills at `JOBS_PER_S`."""
+"""How many jobs can be marked for an urgent new diagnosis because a similar job has a new reason.
+
+This budget refills at `JOBS_PER_S`.
+"""
 LASTING_S: Final = 60.0
-"""How long a minor change of reason (same code, or `no room` to `held`) must last before a group becomes urgent. In a
-full cluster, a whole backlog changes in that way whenever pods end, and soon changes back."""
+"""How long a minor change of a job's reason must last before similar jobs are urgently diagnosed again.
+
+A change is minor if the code stays the same, or goes from `no room` to `held`. In a full cluster, a whole backlog
+changes in that way whenever pods end, and soon changes back.
+"""
 
 
 class Review:
-    """Diagnoses waiting jobs again to find outdated reasons, in batches that are `HOLDS_S` seconds apart. While urgent
-    jobs keep showing new reasons, every session runs a batch."""
+    """Diagnoses waiting jobs again, a batch at a time, to find those whose reported reason is out of date.
+
+    Batches are `HOLDS_S` seconds apart. While urgent jobs keep showing new reasons, every session runs a batch.
+    """
 
     def __init__(self) -> None:
         self._jobs = SimilarJobs()
@@ -130,7 +143,10 @@ class Review:
             self._credit, self._next_at, group.differs_since = self._credit - len(others), ssn.steady, inf
 
     def _changed_codes(self, ssn: Session, key: str) -> tuple[str, str] | None:
-        """Diagnose a job. If its reason is new, set a reminder and return (old code, new code); otherwise None."""
+        """Diagnose the job `key` again. If its reason has changed, return (old code, new code), and otherwise None.
+
+        A change also sets a reminder, so that a later session reports the new reason.
+        """
         self._note_diagnosed(ssn, key)
         job = ssn.jobs.get(key)
         if job is None or (said := job.verdict) is None:

@@ -1,4 +1,4 @@
-"""Adds the state of a job's request to an autoscaler to the job's diagnosis."""
+"""Extends a job's diagnosis with how its request to an autoscaler is going."""
 
 from typing import TYPE_CHECKING, Final
 
@@ -49,10 +49,12 @@ def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: Scal
 
 
 def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None:
-    """Remove the cause "no existing node suits the job" from the diagnosis `found`, if an autoscaler could fix it.
+    """Remove the cause "no existing node suits the job" from the diagnosis `found`, if the real obstacle is a limit or
+    quota.
 
-    This is done only while a limit or quota keeps the job from requesting new nodes. If the mismatch may be the user's
-    mistake, it stays in the diagnosis as a note.
+    On a cluster with an autoscaler, suitable nodes may be missing only because the limit keeps the job from asking for
+    them. If the mismatch could also be the user's mistake, such as a wrong node selector, it stays in the diagnosis as
+    a note.
     """
     unfit = next((cause for cause in found.causes if cause.stage == codes.UNFIT), None)
     is_limited = any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes)

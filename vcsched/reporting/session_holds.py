@@ -1,5 +1,8 @@
-"""Records the resources that a session holds for unbound pods: pipelined pods and the rest of their gangs, replacements
-of lost pods, pods of a later stage, and binds that wait for volumes or devices."""
+"""Records as holds the resources that a session keeps for pods that are not bound yet.
+
+These are pipelined pods and the rest of their gangs, replacements of lost pods, pods of a later stage, and pods whose
+binds wait for volumes or devices.
+"""
 
 from functools import partial
 from math import inf
@@ -46,9 +49,11 @@ def report_placements(cache: SchedulerCache, ssn: Session) -> list[Task]:
 
 
 def _holds(cache: SchedulerCache, by_job: dict[Job, list[_Place]], replacing: set[Job]) -> list[Hold]:
-    """Return one hold for each job in `by_job`.
+    """Return a `Hold` on the idle resources that each job's unbound pods take. `by_job` has these pods with their
+    nodes.
 
-    For a pipelined pod, the hold leaves out the resources that terminating pods will free.
+    For a pipelined pod, the resources that terminating pods will free are not idle yet, and are left out. `replacing`
+    has the jobs that wait for replacement pods.
     """
     holds, releasing = [], cache.cluster_state.nodes.releasing.copy()
     for job, places in by_job.items():

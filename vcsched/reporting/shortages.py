@@ -17,7 +17,11 @@ if TYPE_CHECKING:
 
 
 def shortage(supply: Supply, demand: JobDemand) -> Why | None:
-    """Return a reason naming a resource that is too scarce or too fragmented for a job, or None. Devices come first."""
+    """Return a reason if a job does not fit the free resources, or None.
+
+    The reason names a resource of which too little is free, in total or on single nodes. Devices such as GPUs are
+    checked before memory and CPU.
+    """
     amounts = demand.needs.amounts
     names = costliest_first(amounts)
     short = next((name for name in names if amounts[name] > supply.free(demand.nodes_for(name), name)), "")
@@ -37,10 +41,11 @@ def _in_sum(supply: Supply, demand: JobDemand, name: str) -> Why:
 
 
 def _scattered(supply: Supply, demand: JobDemand, kind: PodKind, short: str) -> Why | None:
-    """Return a reason if enough of a resource is free in total, but too little per node for the pods of `kind`.
+    """Return a reason if a resource is fragmented: enough is free in total, but too little per node for the pods of
+    `kind`.
 
-    Return None otherwise. Devices are checked first, then memory and CPU. `short` names a resource that is too scarce
-    even in total. The check stops when it reaches that resource.
+    Return None otherwise. Devices are checked first, then memory and CPU. `short` is a resource that is too scarce even
+    in total, or "". Only the resources before `short` in that order are checked.
     """
     asked, unused, mask = kind.task.request.by_name, supply.unused(), kind.nodes.mask
     each = "each pod" if kind.count > 1 else "a pod" if len(demand.kinds) > 1 else demand.needs.who

@@ -15,10 +15,11 @@ if TYPE_CHECKING:
 
 
 class Group:
-    """A group of similar waiting jobs.
+    """A group of waiting jobs whose reasons are likely to change together.
 
     - `versions`: by job key, the cluster version at the job's last diagnosis. The oldest diagnosis is first.
-    - `differs_since`: the time since which every sampled job has had a new reason; infinity if the last one had not.
+    - `differs_since`: since when every job that was diagnosed as a sample has turned out to have a new reason. It is
+      infinity if the last sample's reason was unchanged.
     """
 
     def __init__(self) -> None:

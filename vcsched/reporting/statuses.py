@@ -1,4 +1,4 @@
-"""The close of a session: phases, conditions and events of the jobs that changed (spec 03 §16).
+"""Writes the phases, conditions and events of jobs at the end of a session (spec 03 §16).
 
 Only jobs that changed are examined, and only new information is written: an idle session writes nothing.
 """
@@ -56,9 +56,10 @@ def write_statuses(ssn: Session) -> None:
 
 
 def _rebalance(ssn: Session, cap: Cap) -> None:
-    """Decide again which pods may ask for new nodes, after the usage under a capability has changed.
+    """Decide again which pods may ask an autoscaler for nodes, after the usage under a capability has changed.
 
-    This also affects jobs that have not changed themselves.
+    If the requests now exceed the capability, the latest jobs stop asking. If capability has become free, jobs that
+    were denied may ask. Their pods' conditions are rewritten, even if the jobs have not changed.
     """
     for key in list(cap.granted)[::-1] if (cap.left() < 0).any() else []:
         _mark_again(ssn, key)
@@ -133,11 +134,7 @@ def _write_job(ssn: Session, job: Job) -> None:
 
 
 def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
-    """Set and return the phase of a job.
-
-    If `allocate` has blocked the job and its phase changes, the job is handed to `Session.pass_over`. An Inqueue job's
-    minimum may then stop counting against the admission of other jobs.
-    """
+    """Set and return the phase of a job. `found` has the conditions that plugins set in this session."""
     phase = phase_of(job, _is_stuck(found), ssn.compat)
     if phase in WAITING and _is_left_over(ssn, job):
         phase = "Completed"
@@ -145,15 +142,16 @@ def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
         ssn.accounting.set_phase(job, phase)
         if phase == "Pending":
             job.whole_with = 0
+        # The minimum of an Inqueue job that cannot start may stop counting against the admission of other jobs.
         if job.blocked is not None and job.blocked.action == "allocate":
             ssn.pass_over(job)
     return phase
 
 
 def _is_left_over(ssn: Session, job: Job) -> bool:
-    """Return whether a PodGroup is left over: its owner has ended, and none of its pods is unfinished.
+    """Return whether a PodGroup is left over from a finished workload, so that its missing pods will never be created.
 
-    Its missing pods will never come.
+    That is the case if its owner has ended, and all its pods have finished.
     """
     if job.obj is None or job.derived is not None or len(job.tasks) > readiness.completed(job.counts):
         return False
@@ -177,12 +175,14 @@ def _is_stuck(conditions: Listed) -> bool:
 
 
 def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
-    """Write a job's reason in the condition of each pending pod. Gated pods keep the API server's own condition.
+    """Write why a job waits into the condition of each of its pending pods. Gated pods keep the API server's own
+    condition.
 
-    A new obstacle is reported only after it has lasted a while. Until then, only pods that have no reason yet get it.
+    A changed reason is written only after it has lasted a while. A pod that has no reason yet gets it at once.
 
-    Autoscalers add nodes for all `Unschedulable` pods. So if a gang lacks nodes, all its pods get that reason, even a
-    pod that would fit. The queue's capability limits how many pods get the reason.
+    Autoscalers add nodes for the pods whose reason is `Unschedulable`. If a gang lacks nodes, all its pods get that
+    reason, even a pod that would fit, so that nodes are bought for the whole gang. Pods beyond the queue's capability
+    get the reason `QueueLimit` instead.
     """
     writer, whole = ssn.part(StatusWriter), ssn.compat.whole_texts
     told, nodes_help = PodReport(why.brief, why.key, why.sentence), why.nodes_help

@@ -1,4 +1,7 @@
-"""Finds the nodes that a job could use, and their total and free resources. Resources under a hold count as free."""
+"""Finds the nodes that a pending job could use, and their total and free resources, to explain why the job waits.
+
+Idle resources that are held for other jobs count as free here.
+"""
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakSet
@@ -59,7 +62,10 @@ class UsableNodes:
         return self._offering[column]
 
     def slots(self, amounts: FloatArray, request: Request) -> FloatArray:
-        """Return, by node row, how many pods with `request` fit `amounts` (float64[C, n]); 0 outside `mask`."""
+        """Return, by node row, how many pods with `request` fit into `amounts` (float64[resources, nodes]).
+
+        The count is 0 for nodes outside this set.
+        """
         return np.where(self.mask, slots_in(amounts, [item for item in request.items if item[0] != PODS]), 0.0)
 
 
@@ -80,9 +86,10 @@ class PodKind:
 
     @property
     def is_narrowed(self) -> bool:
-        """Whether these pods are kept off some nodes by another filter than taints, affinity and node groups.
+        """Whether some further filter keeps these pods off nodes that their tolerations, node affinity and node groups
+        allow.
 
-        An example is the zone of a volume.
+        An example is the filter for the zone of a volume.
         """
         return self.nodes.mask is not self.reach.allowed
 
@@ -111,10 +118,10 @@ class JobDemand:
 
 
 class Supply:
-    """Computes the usable nodes and free resources of jobs.
+    """Computes which nodes a pending job can use, and how much is free on them, to explain why the job waits.
 
-    A set of nodes is cached under the masks that it was built from, until a node changes. Free amounts, and how many
-    pods fit, are cached for each set of nodes, until a hold or any node's resources change.
+    Sets of usable nodes are cached until a node changes. Free amounts, and how many pods fit, are cached for each set
+    of nodes, until a hold or any node's resources change.
     """
 
     def __init__(self, cache: SchedulerCache, usable: Usable) -> None:
@@ -147,9 +154,10 @@ class Supply:
         return JobDemand(job, needs_of(job), list(kinds.values()), usable, gpu_nodes)
 
     def gpu_rule(self, job: Job) -> NodeRule | None:
-        """Return the node rule for the future GPU pods of a job that has no pods yet.
+        """Return the node selector and affinity of a job's future GPU pods, for a job that has no pods yet.
 
-        The rule comes from the PodGroup's annotation `GPU_NODES`. Return None if no rule restricts the job's GPU types.
+        They come from the PodGroup's annotation `GPU_NODES`. Return None if the job has pods, or if nothing restricts
+        its GPU types.
         """
         if job.tasks or not job.min_types or job.obj is None:
             return None
@@ -164,8 +172,10 @@ class Supply:
         return self.state.nodes.alloc[:, : self.state.nodes.n]
 
     def unused(self, beside: HoldScope | None = None) -> FloatArray:
-        """Return the free amounts by resource and node row. Held resources count as free, except the holds in
-        `beside`.
+        """Return the free amounts, by resource and node row.
+
+        Idle resources that are held for a job count as free. If `beside` is given, the holds that it selects are
+        subtracted.
         """
         if beside not in self._amounts:
             withheld = self.cache.withheld
@@ -205,7 +215,8 @@ class Supply:
     def slots(self, kind: PodKind, beside: HoldScope | None = None) -> Slots:
         """Return how many pods of `kind` fit the free resources, by node and in total.
 
-        Held resources count as free, except the holds in `beside`.
+        Idle resources that are held for a job count as free. If `beside` is given, the holds that it selects are
+        subtracted.
         """
         key = kind.nodes, kind.task.request, beside
         if key not in self._slots:
@@ -222,9 +233,10 @@ class Supply:
         return pools
 
     def _nodes(self, allowed: BoolArray, fit: FitRecord | None) -> UsableNodes:
-        """Return the `allowed` nodes without the nodes that a filter refused in `fit`.
+        """Return the `allowed` nodes, without those that a filter refused for their Node object at the last attempt
+        (`fit`).
 
-        A refusal is ignored if the node has changed since.
+        A node that has changed since that attempt is kept.
         """
         excluded = fit.excluded if fit is not None else None
         key = id(allowed), 0 if excluded is None else id(excluded.mask)

@@ -15,8 +15,11 @@ _V5 = logging.INFO - 5
 
 
 def note(ssn: Session, job: Job) -> None:
-    """Record in the metrics whether a changed job is waiting. A gang that has run counts as waiting from the loss of
-    its pods. A job behind scheduling gates or dependencies does not count."""
+    """Record in the metrics whether a job is waiting, and since when. Call this for each job that has changed.
+
+    A gang that has run before counts as waiting from when it lost its pods. A job that waits for scheduling gates or
+    dependencies does not count as waiting.
+    """
     said, waiting = job.verdict, ssn.metrics.waiting
     stage = said.code if said is not None else ""
     if (

@@ -1,4 +1,6 @@
-"""The seventh document of the dump, which has what Volcano's six documents omit, and the reasons for decisions."""
+"""The last document of the cache dump. It has the state that Volcano's six documents omit, such as queues and why jobs
+wait.
+"""
 
 from typing import TYPE_CHECKING, Any
 

@@ -22,7 +22,10 @@ if TYPE_CHECKING:
 
 
 class Documents:
-    """Builds the JSON for extenders in one session. A node's is cached until its tasks or their statuses change."""
+    """Builds the JSON that extenders get in one session.
+
+    The JSON of a node is cached until the node's tasks or their statuses change.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self._state = ssn.cluster_state
@@ -96,7 +99,10 @@ def _with_pod(document: dict[str, Any], task: Task) -> dict[str, Any]:
 
 
 def _annotate(plain: dict[str, Any], obj: Object) -> dict[str, Any]:
-    """Copy an object's annotations to `plain`, except kubectl's last-applied one, which may hold secrets."""
+    """Copy the annotations of `obj` into its JSON form `plain`, and return `plain`.
+
+    kubectl's last-applied annotation is left out, because it may hold secrets.
+    """
     plain["metadata"]["annotations"] = {
         key: text for key, text in obj.metadata.annotations.items() if key != LAST_APPLIED
     }

@@ -1,12 +1,12 @@
-"""The dump: the whole cluster state for people and tools, as a JSON file or in the log (spec 02 §19).
+"""The cache dump: the whole cluster state for people and tools, as a JSON file or in the log (spec 02 §19).
 
-It is made between sessions, so it shows what a session would see. The first six lines of the file are Volcano's
-documents, with Volcano's field names. The seventh has what those leave out: queues, jobs that are not scheduled, pods
-whose node is unknown, refused objects, writes in flight, and why each job waits.
+It is made between sessions, so it shows what a session would see. The file has one JSON document per line. The first
+six are Volcano's, with Volcano's field names. The seventh has what those leave out: queues, jobs that are not
+scheduled, pods whose node is unknown, refused objects, writes in flight, and why each job waits.
 
 The dump contains no secrets: the cluster state has no environment variables of containers, and only the annotations
-that the scheduler reads are written. Only its owner may read the file, which is written under a temporary name and then
-renamed.
+that the scheduler reads are written. Only the file's owner may read the file. It is written under a temporary name and
+then renamed.
 """
 
 import logging

@@ -1,4 +1,6 @@
-"""The NUMA CPUs of nodes in the dump: as their agents report them, and after newly placed pods (spec 01 §9)."""
+"""The NUMA fields of nodes in the dump: the free CPUs as each node's agent reports them, and as they are after
+subtracting newly placed pods (spec 01 §9).
+"""
 
 import json
 from typing import TYPE_CHECKING, Any
@@ -13,7 +15,10 @@ if TYPE_CHECKING:
 
 
 def numa_fields(numa: NumaNodes, name: str) -> dict[str, Any]:
-    """Return the three NUMA fields of a node's dump entry. As in Volcano, a pod's key is a JSON object as text."""
+    """Return the three NUMA fields of the dump's entry for the node `name`.
+
+    As in Volcano, `UnassignedNumaPods` is keyed by strings that hold each pod's uid, name and namespace as JSON.
+    """
     reported, left, chosen = numa.told(name)
     pods = {}
     for task, cpus in chosen.items():

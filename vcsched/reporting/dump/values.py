@@ -42,8 +42,11 @@ READ = frozenset((
     keys.WORK_KIND, keys.USER, keys.HUB_USER, keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER,
     keys.DEFAULT_TIME_LIMIT, keys.MAX_TIME_LIMIT, keys.IDLE_WARN_AFTER, keys.IDLE_END_AFTER,
 ))  # fmt: skip
-"""The annotations that the scheduler reads. Others may contain anything: kubectl, kapp and Rancher keep a copy of the
-whole object there, including secrets in environment variables."""
+"""The annotations that the scheduler reads. Only these are written to the dump.
+
+Other annotations may contain anything: kubectl, kapp and Rancher keep a copy of the whole object there, including
+secrets in environment variables.
+"""
 READ_PREFIXES = (keys.HAMI_REGISTER_PREFIX, keys.HAMI_USE_PREFIX, keys.HAMI_NO_USE_PREFIX)
 """The key prefixes of further annotations that the scheduler reads. The rest of such a key is a card's model."""
 

@@ -1,14 +1,13 @@
 """The order in which `enqueue` and `allocate` try jobs (spec 04 §4.2).
 
-The action picks the next queue, tries that queue's first job, and repeats. One such step is called a *turn*.
+The action picks the next queue, tries that queue's first job, and repeats.
 
-A blocked job is tried only while one of its retry conditions is met. A full cluster can have thousands of such jobs,
-and few will succeed. So queues and jobs are sorted lazily. The loop ends as soon as no retry condition is met and no
-untried job is left.
+A blocked job is tried only while one of its retry conditions is met. A full cluster can have thousands of blocked jobs,
+and few will succeed, so queues and jobs are sorted only as far as they are read. The loop ends as soon as no retry
+condition is met and no untried job is left.
 
-A second round handles the queues that have reached their share, and all jobs that would borrow. Whether a job waits for
-the second round must not depend on which other jobs are tried. Otherwise, blocking one job would change the order of
-the other jobs.
+Queues that have reached their share, and jobs that would borrow, are postponed to a second round. That decision must
+not depend on which other jobs are tried. Otherwise, skipping a blocked job would change the order of the other jobs.
 """
 
 from collections.abc import Collection
@@ -32,9 +31,10 @@ NOBODY = RetryCandidates([], [], {})
 
 
 class QueueRotation:
-    """Iterates over queues and their jobs: call `next_queue`, `next_job`, and then `again` to put the queue back.
+    """Hands out the jobs that an action tries, going from queue to queue in queue order.
 
-    The rotation yields `jobs` and the blocked jobs of `retry_candidates`, except those in `done`.
+    Call `next_queue`, then `next_job` for that queue, and then `again` to put the queue back. The jobs are those in
+    `jobs`, and the blocked jobs in `retry_candidates`. Jobs in `done` are skipped.
     """
 
     def __init__(
@@ -65,7 +65,10 @@ class QueueRotation:
 
     @property
     def compares_queues(self) -> bool:
-        """Whether queues are ordered by pairwise comparison, where the result can depend on the order of pushes."""
+        """Whether the queue order comes from a comparison function, and not from sort keys.
+
+        The result of such an order can depend on the sequence in which queues are put back.
+        """
         return isinstance(self._queues, LiveQueue)
 
     def next_queue(self) -> Queue | None:
@@ -97,7 +100,11 @@ class QueueRotation:
         return None
 
     def next_job(self, queue: Queue) -> Job | None:
-        """Remove and return the queue's first job that is neither blocked nor postponed, or None."""
+        """Remove and return the queue's next job to try, or None.
+
+        Jobs that are still blocked are skipped. Jobs that would borrow are put off until all other jobs have been
+        tried.
+        """
         waiting = self._waiting[queue]
         while waiting:
             job = waiting.pop()
@@ -113,20 +120,20 @@ class QueueRotation:
     def again(self, queue: Queue, job: Job | None = None) -> None:
         """Put a queue back into the rotation after one of its jobs was tried.
 
-        Pass `job` if that job has more tasks to place, so that the job is tried again. A queue without jobs is dropped,
-        unless dropping it could change the order of the other queues.
+        Pass `job` if that job has more tasks to place, so that the job is tried again.
         """
         waiting = self._waiting[queue]
         if job is not None:
             self._fresh[job] = None
             waiting.push(job)
+        # A queue without jobs is dropped, unless dropping it could change the order of the other queues.
         if waiting or self.compares_queues:
             self._queues.push(queue)
 
     def served(self, queue: Queue) -> None:
-        """Record that the current job was admitted or placed.
+        """Record that the job which `next_job` returned last was admitted or placed.
 
-        If the job borrows, the job's queue loses later ties in the queue order.
+        If that job borrows, its queue comes last from now on among queues that tie in the queue order.
         """
         if self._borrows:
             end_turn(self._ssn, queue)
@@ -140,9 +147,9 @@ class QueueRotation:
         self._queues = orders.queue_of_queues(self._ssn, postponed)
 
     def _is_some_condition_met(self) -> bool:
-        """Return whether any retry condition is still met.
+        """Return whether the retry condition of any blocked job is still met.
 
-        Once no condition is met any more, drop the queues that have only blocked jobs.
+        When the last one stops being met, the queues that have only blocked jobs are dropped from the rotation.
         """
         if not self._open:
             return False

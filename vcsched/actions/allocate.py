@@ -68,9 +68,10 @@ class Allocate:
                 ssn.blocked_jobs.lift(job)  # its further pods have failed, but each session must hold these nodes
 
     def _complete(self, ssn: Session, partially_bound: list[Job], work: dict[Job, Work], jobs: list[Job]) -> None:
-        """Try to place the `partially_bound` gangs and the `jobs`.
+        """Try to place the `partially_bound` gangs, and the other pending `jobs` around them.
 
-        Each gang is tried before all jobs of equal or lower priority, regardless of the share of the gang's queue.
+        Each gang is tried before all jobs of equal or lower priority, even if the gang's queue has used up its share.
+        `work` has each job's tasks that are still to be placed.
         """
         left = dict.fromkeys(jobs)
         for gang in partially_bound:
@@ -110,8 +111,11 @@ class Allocate:
                 turns.again(queue, chosen if more else None)
 
     def _place(self, ssn: Session, job: Job, tasks: Work) -> bool:
-        """Place a job's minimum, or one more task or sub-job of a ready job. Returns True if the job should get another
-        turn."""
+        """Place a job's minimum or, if the job already has that, one more task or sub-group.
+
+        Return True if the job has started and has more tasks, so that it should be tried again. A job that does not fit
+        is blocked.
+        """
         statement = self._run(job, tasks)
         if statement is None:
             ssn.block(job, self.name)
@@ -174,11 +178,11 @@ class Allocate:
 
 
 def _hold_what_fits(ssn: Session, gang: Job) -> None:
-    """Keep the nodes that some pods of a refused gang had found, by pipelining these pods there.
+    """Hold nodes for a gang that `allocate` has refused, by pipelining each pod on the node that it had found.
 
-    Other jobs then cannot take the nodes. This is for a gang whose lost pods the scheduler has to guess. For example, a
-    lost launcher may be mistaken for one more worker, so that the gang is refused. Without this hold, the gang would
-    lose the nodes of its lost workers.
+    This is for a gang that has lost pods, when the scheduler can only guess what their replacements will request. If it
+    mistakes a lost launcher for one more worker, the gang seems not to fit. Without this hold, other jobs would take
+    the nodes that the real replacements need.
     """
     statement = ssn.statement()  # stays open until the session ends
     for task in list(gang.pending.values()):
@@ -188,8 +192,11 @@ def _hold_what_fits(ssn: Session, gang: Job) -> None:
 
 
 def _to_complete(ssn: Session, work: dict[Job, Work]) -> list[Job]:
-    """Return the partially bound gangs in `work`, by precedence and then job order. The resources they hold are wasted
-    until they are complete."""
+    """Return the partially bound gangs in `work`, in the order in which to complete them: by `Job.precedence`, and then
+    job order.
+
+    These gangs get special treatment because the resources that they hold are wasted until they are complete.
+    """
     partially_bound = [job for job in work if job.partially_bound and not ssn.compat.loss_starts_anew]
 
     def compare(a: Job, b: Job) -> int:

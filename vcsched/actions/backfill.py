@@ -1,7 +1,8 @@
 """backfill: give nodes to pending best-effort tasks, which request no resources (spec 04 §5).
 
-Queue limits do not apply to them, but a closed queue places none (`backfillClosedQueues`). A task whose job is not
-ready keeps its node only until the session ends.
+Queue shares do not apply to these tasks, but a limit on the number of pods does. A closed queue places none, unless
+`backfillClosedQueues` is set. If a task's job does not reach its minimum, the task is not bound, and loses its node
+when the session ends.
 """
 
 from typing import TYPE_CHECKING, ClassVar

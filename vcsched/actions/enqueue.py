@@ -4,7 +4,7 @@ The action repeatedly picks the next queue and handles one job of that queue. Th
 
 - A job that states no `minResources`.
 - A partially bound gang. An earlier scheduler admitted the gang, and stopped before writing the phase.
-- A gang whose nodes the scheduler has released. The gang keeps its admission.
+- A broken gang whose nodes the scheduler has released. The gang keeps its admission.
 
 Plugins vote on all other jobs. A rejection for lack of resources is ignored in three cases:
 
@@ -13,8 +13,8 @@ Plugins vote on all other jobs. A rejection for lack of resources is ignored in 
 - The job is due for a reservation.
 
 A rejected job is blocked, with the retry conditions that the voting plugins give. When a condition is met, the jobs
-that wait for the condition are voted on in job order. Voting stops once the admitted jobs have used up the freed
-resources. So a session's cost does not grow with the backlog.
+that wait for it are voted on in job order, until the admitted ones have used up the freed resources. The remaining jobs
+are not examined, so a session's cost does not grow with the backlog.
 """
 
 from typing import TYPE_CHECKING, ClassVar

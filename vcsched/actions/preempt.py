@@ -93,7 +93,7 @@ class Preempt:
 
 
 def _within_job(ssn: Session, search: VictimSearch, lower_jobs: LowerJobs, job: Job) -> None:
-    """Exchange the job's running pods for its pending ones, one at a time, until an exchange fails."""
+    """Evict a job's less important pods to start its more important pending pods, one at a time, until that fails."""
     if (search.skips_jobs and job.is_all_pending()) or ssn.topology.layout(job) is not None:
         return
     rules = WithinJob(ssn, Preempt.name, ssn.preemptable, lower_jobs)
@@ -196,9 +196,10 @@ def _may_be_evicted(victim: Task, preemptor: Task) -> bool:
 
 
 def _is_lower(victim: Task, preemptor: Task) -> bool:
-    """Return whether the victim is less important: within a job by pod priority, between jobs by job priority.
+    """Return whether the victim is less important than the preemptor.
 
-    A pod whose own priority is as high as the preemptor's is safe, even if its job has a lower priority.
+    Within a job, the pods' priorities are compared. Between jobs, the victim's job must have a lower priority. In
+    addition, the victim's own pod priority must be below that of the preemptor or of the preemptor's job.
     """
     job, other = preemptor.job, victim.job
     if job is None or other is None:

@@ -118,7 +118,10 @@ class BetweenQueues(VictimRules):
         return all(shares is None or shares.wants(queue) for shares in self._shares)
 
     def entitled(self, queue: Queue, jobs: Iterable[Job]) -> Iterator[Job]:
-        """Yield the jobs that have a pending pod for which the queue may reclaim at that moment."""
+        """Yield those of the queue's `jobs` that have a pending pod for which the queue may reclaim.
+
+        Each job is judged when it is reached, so the evictions for earlier jobs are taken into account.
+        """
         state, by_request = self.ssn.cluster_state, None not in self._shares
         changes = state.changes
         may_reclaim: dict[Request, bool] = {}
@@ -143,9 +146,9 @@ class BetweenQueues(VictimRules):
 
     @override
     def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
-        """Return whether the queue's share covers all the pods that a gang lacks, if those pods are equal.
+        """Return False if a gang of equal pods lacks more than its queue's share covers, and otherwise True.
 
-        Evictions do not enlarge the share, so otherwise the gang could not start.
+        Evictions do not enlarge the share, so such a gang could not start by reclaiming.
         """
         missing = job.missing_pods()
         if missing < 2 or not self._predictors or not self.ssn.job_pipelined:
@@ -189,10 +192,10 @@ class BetweenQueues(VictimRules):
         return PreemptionContext(self.ssn, ask, self.action, wanted, self.voters, between_queues=True)
 
     def _wants(self, ask: Ask, exceeds_share: bool, victim: Task) -> bool:
-        """Return whether reclaim considers a pod as a victim for the task.
+        """Return whether reclaim considers a pod as a victim for the pending task in `ask`.
 
-        `exceeds_share` says that the task would take its own queue beyond that queue's share. In that case a pod is not
-        considered if the pod's queue could reclaim the resources back.
+        `exceeds_share` says that the task would take its own queue beyond its share. In that case a victim is ruled out
+        if its queue could at once reclaim the resources back.
         """
         if not may_take(self.ssn, ask, victim):
             return False
@@ -203,9 +206,10 @@ class BetweenQueues(VictimRules):
 
     @override
     def objection(self, ctx: PreemptionContext, eviction: Eviction) -> Task | None:
-        """Return a victim whose queue could reclaim the resources back, or None.
+        """Return a victim whose queue could at once reclaim the resources back, or None.
 
-        A single victim is not checked if the plugins have already predicted the answer.
+        An eviction of a single pod is not checked if the plugins can predict this, because such pods were already ruled
+        out.
         """
         if not self._avoids_cycles or (self._predictors and len(eviction.victims) == 1):
             return None
@@ -222,14 +226,14 @@ class BetweenQueues(VictimRules):
         """Return the pods that count against the queue limit that blocks the task, or None if no limit blocks the task.
 
         Reclaim can relieve only a limit that several queues have in common, such as the limit of their parent. For any
-        other limit the result is empty. All queues under a common limit use the same list of pods. `_wants` skips the
-        pods of the reclaiming queue.
+        other limit the result is empty.
         """
         limit = under_limit(self.ssn, ask)
         if limit is None:
             return None
         if all(queue is ask.queue for queue in limit.queues):
             return ()
+        # All queues under a common limit use the same list of pods. `_wants` skips those of the reclaiming queue.
         key = frozenset(limit.queues), frozenset(limit.columns), limit.covers
         if key not in self._limit_victims:
             self._limit_victims[key] = LimitVictims(partial(_jobs_under, limit), limit)

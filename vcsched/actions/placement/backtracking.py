@@ -1,12 +1,13 @@
-"""A second attempt for a gang that was placed in part: revise the choices that kept its other pods from fitting.
+"""A second attempt for a gang of which only some pods found a node. It revises the nodes that those pods took.
 
-Placement is greedy. Each pod takes its best node, which may be the only one that a later pod fits, or may tie the
-gang to a zone that is too small. Two searches follow such a failure:
+The first attempt is greedy. Each pod takes its best node, which may be the only one that a later pod fits, or may tie
+the gang to a zone that is too small. Two searches follow such a failure:
 
-1. Greedy again with the most constrained pods first, once in each domain to which the first pod ties the others.
+1. Greedy placement again, with the pods that fit the fewest nodes first. If pod affinity or a volume ties the other
+   pods to the first pod's zone, this is repeated in each zone.
 2. If the pods differ, a depth-first search over the nodes. It is exhaustive for small gangs on few free nodes.
 
-Both stop when the session's budget of trial placements is used up.
+Both stop when their budget of tentative placements is used up.
 """
 
 from collections import Counter
@@ -29,13 +30,13 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 SESSION_BUDGET: Final = 4_000
-"""The trial placements that all gangs of a session may use.
+"""How many tentative placements one `Backtracking` may make for all its gangs, such as those of one run of `allocate`.
 
-A gang whose attempt has begun may exceed this by three times its size.
+Once a gang's second attempt has begun, it may exceed the budget by three placements for each of its pods.
 """
 
 SEARCH_BUDGET: Final = 400
-"""The most trial placements of one depth-first search. A gang with more pods than this gets no such search."""
+"""The most tentative placements of one depth-first search. A gang with more pods than this gets no such search."""
 
 
 def order_matters(ssn: Session, tasks: list[Task]) -> bool:
@@ -51,7 +52,8 @@ def order_matters(ssn: Session, tasks: list[Task]) -> bool:
 class Backtracking:
     """Makes second attempts, during one action, for gangs of which greedy placement fitted only some pods.
 
-    Depending on the mode, pods get idle resources or those that evictions are freeing.
+    If `mode.allocates` is set, pods get only idle resources. Otherwise they are pipelined, and may also get resources
+    that evictions are freeing.
     """
 
     def __init__(self, ssn: Session, mode: Mode) -> None:
@@ -99,7 +101,9 @@ class Backtracking:
         return statement if found else None
 
     def _is_done(self, job: Job, statement: Statement) -> bool:
-        """Return whether enough pods are placed. No sub-group may be placed in part."""
+        """Return whether `statement` has placed enough of the job's pods. Each sub-group that it touches must have its
+        minimum.
+        """
         ssn = self._ssn
         if self._wanted:
             return len(statement.ops) >= self._wanted
@@ -132,9 +136,11 @@ class Backtracking:
         return self._ssn.allocatable(queue, task) and not statement.allocate(task, node)
 
     def _in_each_domain(self, job: Job, tasks: list[Task], statement: Statement) -> bool:
-        """Place the tasks greedily, starting in another domain after each failure. Return whether enough were placed.
+        """Place the tasks greedily. After a failure, start again with the first task in another area. Return whether
+        enough were placed.
 
-        Here a domain is the set of nodes that the filters leave to the other pods once the first pod is placed.
+        An area is the nodes that the filters still allow to the other tasks once the first is placed, such as the first
+        task's zone under pod affinity.
         """
         ssn, search = self._ssn, self._ssn.search
         untried = np.ones(ssn.node_table.n, dtype=np.bool_)
@@ -165,8 +171,9 @@ class Backtracking:
     def _search(self, job: Job, tasks: list[Task], statement: Statement, first_row: int, until: int) -> bool:
         """Search depth-first for a placement of enough tasks, and return whether one was found.
 
-        The first task is tried on each node, and then left out. Equal tasks take ascending rows, so that no permutation
-        is tried twice. The search stops when the budget is down to `until`.
+        The first task is tried on each node from `first_row` on, and finally left unplaced. Equal tasks take ascending
+        rows, so that no permutation is tried twice. The search stops when the budget of tentative placements is down to
+        `until`.
         """
         if self._is_done(job, statement):
             return True

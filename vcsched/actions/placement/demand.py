@@ -1,7 +1,4 @@
-"""Compares pending pods with the free slots of the topology domains.
-
-The pods belong to one *part* of a job: the whole gang, a sub-group or a segment.
-"""
+"""Counts how many pending pods of a gang, sub-group or segment fit each topology domain."""
 
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
@@ -24,8 +21,10 @@ if TYPE_CHECKING:
 class EqualPods:
     """The pending pods of one shape, and how many such pods fit each node and each domain.
 
-    - `bound`: the counts without the filters that depend on the job. All jobs share these counts.
-    - `by_row`, `by_domain`: the counts for this job. Nodes that the job's filters refuse count as 0.
+    - `count`: the number of pending pods.
+    - `bound`: how many fit if filters with `reads="job"`, such as reservations, are ignored. All jobs share this
+      object.
+    - `by_row`, `by_domain`: how many fit for this job. Nodes that those filters refuse count as 0.
     """
 
     def __init__(self, ssn: Session, task: Task, constraint: Constraint) -> None:
@@ -62,7 +61,11 @@ class Demand:
             by_shape[shape].count += 1
         self.shapes = list(by_shape.values())
         self.main = self.shapes[0] if len(self.shapes) == 1 else max(self.shapes, key=_pressure)
-        """The shape whose pods need the largest fraction of their free slots. Domains are compared for this shape."""
+        """The shape that is hardest to place: its pods need the largest fraction of the room that the cluster has for
+        them.
+
+        Domains are ranked by how many pods of this shape they fit.
+        """
 
     def fitting(self) -> FloatArray:
         """Return how many of the pods fit each domain."""
@@ -89,9 +92,10 @@ class Demand:
         return fitting >= wanted
 
     def signature(self, domain: Domain) -> Hashable:
-        """Return a key that is equal for domains that are interchangeable for these pods.
+        """Return a key that is equal for domains whose nodes are interchangeable for these pods.
 
-        Each domain gets a unique key if a filter reads more than the node, as pod affinity does.
+        If the pods have failed in one domain, domains with the same key need not be tried. Each domain gets a unique
+        key if a filter reads more than the node, as pod affinity does.
         """
         state = self._ssn.cluster_state
         if not state.uses_caches or any(pods.looks_far for pods in self.shapes):

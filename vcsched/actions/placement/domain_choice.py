@@ -1,6 +1,5 @@
-"""The order in which domains are tried for one part of a job (docs/concepts/topology.md, spec 07 §5.3).
-
-A *part* is the whole gang, a sub-group or a segment.
+"""The order in which topology domains are tried for a gang, sub-group or segment (docs/concepts/topology.md,
+spec 07 §5.3).
 """
 
 from collections.abc import Iterator
@@ -22,11 +21,12 @@ if TYPE_CHECKING:
 
 
 def open_domains(part: GangPart, inside: Domain | None) -> tuple[BoolArray, BoolArray]:
-    """Return two masks over all domains: the domains that `part` may use, and the widest of these allowed domains.
+    """Return two masks over all domains: those that `part` may use, and the widest of them, whose parents it may not
+    use.
 
-    `part` is the whole gang, a sub-group or a segment. An allowed domain lies within `inside` and satisfies the part's
-    constraint. If some pods of the part are already placed, the domain must also lie within the widest allowed domain
-    around these pods. Every search for a domain starts from these masks.
+    `part` is the whole gang, a sub-group or a segment. It may use a domain that lies within `inside` and satisfies its
+    constraint. If some of its pods are already placed, the domain must also lie within the widest allowed domain around
+    these pods.
     """
     constraint = part.constraint
     assert constraint is not None
@@ -48,15 +48,15 @@ def open_domains(part: GangPart, inside: Domain | None) -> tuple[BoolArray, Bool
 def candidates(
     ssn: Session, job: Job, part: GangPart, demand: Demand, wanted: int, inside: Domain, home: Domain | None
 ) -> Iterator[Domain]:
-    """Yield the domains within `inside` that may hold `wanted` pending pods of `part`, the best domain first.
+    """Yield the domains within `inside` that may have room for `wanted` pending pods of `part`, the best domain first.
 
-    If some pods of the part are already placed, `home` is their domain. Then `home` and the wider domains around `home`
-    are yielded, as far as the part's constraint allows. Otherwise the order is:
+    `part` is the whole gang, a sub-group or a segment. If some of its pods are already placed, `home` is their domain.
+    Then `home` and the wider domains around it are yielded, as far as the constraint allows. Otherwise the order is:
 
-    - The domains that hold all pending pods, tier by tier.
-    - The domains that hold only the minimum. The largest comes first, so that the job can grow.
-    - `inside` itself, if it is too small and the constraint is only a preference. The nodes of `inside` then give the
-      reasons for the failure.
+    - The domains that have room for all pending pods, the narrowest tier first.
+    - The domains that have room for only `wanted` or more. The largest comes first, so that the job can grow.
+    - `inside` itself, if it is too small and the constraint is only a preference. Placement will fail there, but
+      records why the nodes refuse the pods.
     """
     constraint = part.constraint
     assert constraint is not None
@@ -95,14 +95,15 @@ def _around(constraint: Constraint, home: Domain, inside: Domain) -> list[Domain
 
 
 def _ranked(ssn: Session, job: Job, part: GangPart, demand: Demand, indexes: IntArray, count: int) -> IntArray:
-    """Sort domains of one tier from best to worst for `count` pods.
+    """Sort the domains in `indexes`, which are of one tier, from best to worst for `count` pods of `part`.
 
     The criteria, in order, are:
 
     - The fewest pods would get a bad node.
     - For a `networkTopology`: the plugins give the best score.
-    - For a preference that only a wider tier can meet: the pods spread over the fewest narrow domains.
-    - The domain has the fewest free slots, so that large domains stay free.
+    - For an annotation whose preferred level is narrower than this tier: the pods spread over the fewest narrow
+      domains.
+    - The domain has room for the fewest pods, so that large domains stay free.
     """
     constraint = part.constraint
     assert constraint is not None

@@ -16,13 +16,14 @@ if TYPE_CHECKING:
 
 
 def fill_order(domain: Domain, slots: FloatArray, pods: float, used: FloatArray | None) -> list[Domain]:
-    """Return the narrowest domains inside `domain` that `pods` pods should fill, in filling order.
+    """Return the narrowest domains inside `domain` that `pods` pods of a gang should fill, in filling order.
 
-    - `slots`: the free slots of each domain.
-    - `used`: the number of the gang's pods in each domain.
+    - `slots`: how many more pods fit each domain.
+    - `used`: how many of the gang's pods are already in each domain, or None.
 
-    Child domains that the gang already uses come first. Next comes the smallest child that holds all remaining pods.
-    While no child is large enough for that, the largest child is taken.
+    At each tier, the child domains that the gang already uses are filled first. If some other child has room for all
+    remaining pods, the smallest such child is next. Otherwise the largest child is filled, and the rule is applied
+    again.
     """
     order: list[Domain] = []
     stack = [(domain, pods)]
@@ -47,7 +48,10 @@ def fill_order(domain: Domain, slots: FloatArray, pods: float, used: FloatArray 
 
 
 class Packer:
-    """Chooses nodes from some domains, and goes on to the next domain when one takes no more pods of a shape."""
+    """Chooses nodes for a gang's pods by filling the domains in `order` one after another.
+
+    With `needs_idle`, a node counts only if its idle resources fit the pod now.
+    """
 
     def __init__(self, ssn: Session, order: list[Domain], *, needs_idle: bool) -> None:
         self._ssn, self._order, self._needs_idle = ssn, order, needs_idle
@@ -70,10 +74,11 @@ def by_rank(task: Task) -> tuple[str, Rank]:
 
 
 def order_by_rank(statement: Statement, tree: DomainTree) -> None:
-    """Exchange nodes between the equal pods of a statement, so that their ranks follow the order of the tree.
+    """Swap nodes between the equal pods of a statement, so that pods with consecutive ranks are in the same or adjacent
+    domains.
 
-    Pods with neighbouring ranks exchange the most data, so a ring then crosses few domain borders
-    (docs/concepts/topology.md#ranks). A pod keeps its nominated node.
+    Such pods exchange the most data, for example in a ring all-reduce (docs/concepts/topology.md#ranks). A pod keeps
+    its nominated node.
     """
     ops = statement.ops
     equal: dict[tuple[Shape, str], list[int]] = {}
@@ -97,8 +102,10 @@ def order_by_rank(statement: Statement, tree: DomainTree) -> None:
 
 
 def _is_in_order(rows: list[int], tree: DomainTree) -> bool:
-    """Return whether a sequence of node rows follows the order of their domains, and never returns to an earlier
-    node.
+    """Return whether pods on these node `rows`, listed by rank, are already in a good order.
+
+    That is the case if the pods of each node are consecutive, and the nodes follow the order of their domains in the
+    tree.
     """
     visited = [row for row, _ in groupby(rows)]
     leaves = tree.leaf[visited].tolist()

@@ -26,9 +26,10 @@ if TYPE_CHECKING:
 
 
 def explain_miss(ssn: Session, reasons: Reasons, gang: GangPart, tasks: list[Task], miss: Miss | None) -> None:
-    """Add to `reasons` why the domain search failed for these tasks, and when to retry.
+    """Add to `reasons` why a gang's pending `tasks` found no topology domain, and when to retry the job.
 
-    If `miss` is None, or the queue has refused the job, the reasons from the last domain that was tried are kept.
+    `miss` describes the gang, sub-group or segment that failed. If it is None, or if the queue has refused the job,
+    `reasons` keeps what it says about the last domain that was tried.
     """
     # Pods that were tried on all nodes, or that only their queue refused, have left the conditions that count.
     if gang.parts or not (miss is None or (reasons.is_of_queue and not reasons.fits)):
@@ -45,9 +46,10 @@ def explain_miss(ssn: Session, reasons: Reasons, gang: GangPart, tasks: list[Tas
 
 
 def _fits_nowhere(ssn: Session, pods: EqualPods) -> FitRecord | None:
-    """Return each node's reason if no node would take these pods even when empty, or else None.
+    """Return why the nodes refuse these pods, if no node would take them even when empty; otherwise None.
 
-    Those reasons tell the user more than a message about domains.
+    In that case the topology is not the obstacle, and the nodes' reasons tell the user more than a message about
+    domains.
     """
     if (refused := ssn.pre_predicate(pods.ask.task)) is not None:
         return ssn.refusals.before_nodes(refused)
@@ -62,7 +64,7 @@ def _fits_nowhere(ssn: Session, pods: EqualPods) -> FitRecord | None:
 
 
 def _reason(ssn: Session, miss: Miss) -> Why:
-    """Return why a part found no domain."""
+    """Return the message that says why the gang, sub-group or segment in `miss` found no topology domain."""
     constraint, demand, title = miss.part.constraint, miss.demand, miss.part.title
     assert constraint is not None
     tree, kept_by = constraint.tree, next((pods.kept_by for pods in demand.shapes if pods.kept_by), "")
@@ -140,10 +142,10 @@ def _needs(ssn: Session, request: Request, count: int, domain: Domain) -> tuple[
 
 
 def _retry_condition(ssn: Session, miss: Miss | None) -> RetryCondition:
-    """Return the condition under which to retry a job that found no domain.
+    """Return the condition under which to retry a job that found no topology domain.
 
-    If the whole gang lacks slots for one pod shape, retry when a domain has enough slots for that shape. Otherwise
-    retry when any resources are freed.
+    If the gang as a whole failed because no domain has room for its pods of one shape, retry when a domain has that
+    room. Otherwise retry when any resources are freed.
     """
     if miss is None or miss.part.title:
         return ssn.blocked_jobs.anything_freed()

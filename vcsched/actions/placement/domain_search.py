@@ -1,11 +1,13 @@
-"""The domain search: places a job so that each part of its layout is inside one domain.
+"""The domain search: places a job so that each group of its pods with a topology constraint is inside one domain.
 
-For a part with a constraint:
+Such a group, a `GangPart`, is the whole gang, a sub-group or a segment. These steps run for each:
 
-1. Count the free slots of every domain, and drop the domains that are too small.
-2. Try the others in the order of `domain_choice`, skipping those equal to one that has failed.
-3. In a domain, place the part's inner parts in the same way, or else its pods, packed and in rank order.
-4. Keep the first domain in which the pods start now. If there is none, keep the first in which they are pipelined.
+1. Count how many of its pods fit each domain, and drop the domains that are too small.
+2. Try the other domains in the order of `domain_choice`. Skip a domain if an interchangeable one has failed.
+3. In a domain, place the group's smaller groups in the same way. If it has none, place its pods, packed and in rank
+   order.
+4. Keep the first domain in which the pods can start now. If there is none, keep the first in which they can be
+   pipelined.
 """
 
 from collections import deque
@@ -39,9 +41,12 @@ if TYPE_CHECKING:
 
 
 class Miss:
-    """Describes the first part of a job (gang, sub-group or segment) that found no domain for a hard constraint.
+    """Describes the first gang, sub-group or segment of a job (`part`) that found no domain for its hard constraint.
 
-    - `tried`: the best domain that had enough slots, or None.
+    - `demand`, `wanted`: its pending pods, and how many of them had to be placed.
+    - `inside`: the domain within which the search looked.
+    - `home`: the domain of its placed pods, or None.
+    - `tried`: the best domain that seemed to have enough room, or None.
     - `fit`: why the nodes of `tried` refused a pod.
     """
 
@@ -56,8 +61,9 @@ class Miss:
 
 
 class DomainSearch:
-    """Places the parts of gangs in topology domains, during one action. After a failure, `miss` says which part
-    failed.
+    """Places gangs, with their sub-groups and segments, in topology domains during one action.
+
+    After a failure, `miss` says which of these groups of pods found no domain.
     """
 
     def __init__(self, ssn: Session, mode: Mode) -> None:
@@ -77,10 +83,10 @@ class DomainSearch:
     def place_part(
         self, part: GangPart, tasks: list[Task], wanted: int, inside: Domain | None, outer: Constraint | None
     ) -> Statement | None:
-        """Place at least `wanted` pending pods of a gang, sub-group or segment (`part`).
+        """Place at least `wanted` of the pending `tasks` of `part`, which is a gang, sub-group or segment.
 
-        Return the statement, or None on failure. If another part contains `part`, then `inside` is that outer part's
-        domain, and `outer` is its constraint.
+        Return the statement, or None on failure. If `part` lies within a larger group of pods, `inside` is the domain
+        that is being tried for that group, and `outer` is that group's constraint.
         """
         constraint = part.constraint
         if constraint is None:
@@ -143,7 +149,10 @@ class DomainSearch:
     # ------------------------------------------------------------------ the inner parts
 
     def in_order(self, part: GangPart) -> list[GangPart]:
-        """Return the inner parts in placement order. The sub-groups that the job's minimum needs come first."""
+        """Return the sub-groups, pod sets or segments of `part` in placement order.
+
+        The sub-groups that the job needs for its minimum come first.
+        """
         if part.parts[0].sub is None:
             return part.parts
         required = required_sub_jobs(self._ssn, self._job)
@@ -160,7 +169,11 @@ class DomainSearch:
     def _place_parts(
         self, part: GangPart, inner: list[GangPart], wanted: int, domain: Domain | None, constraint: Constraint | None
     ) -> Statement | None:
-        """Place inner parts one after another, until the job has its minimum."""
+        """Place the sub-groups, pod sets or segments in `inner` one after another, within `domain`.
+
+        Stop once `wanted` pods are placed and the job has its minimum. Return the statement, or None if too few pods
+        fit.
+        """
         statement = self._ssn.trial()
         waiting = deque([(each, tasks) for each in inner if (tasks := self._pending(each))])
         left = sum([len(tasks) for _, tasks in waiting])
@@ -238,7 +251,10 @@ class DomainSearch:
         packer: Packer | None = None,
         wanted: int = 0,
     ) -> Statement | None:
-        """Place the pods of one part as `PodRun.run` does, and revise the choices if only some of them find a node."""
+        """Place `tasks` on `nodes` greedily with `PodRun.run`, which explains the arguments and the result.
+
+        If only some of the pods find a node, make a second attempt with `Backtracking`.
+        """
         is_whole = wanted == len(tasks) or not (wanted or job.is_ready())
         pending = list(tasks) if is_whole and len(tasks) > 1 else []
         statement = self._pods.run(job, sub, tasks, nodes, reasons, packer=packer, wanted=wanted)
@@ -275,7 +291,10 @@ def pods_wanted(ssn: Session, unit: Job | SubJob) -> int:
 
 
 def required_sub_jobs(ssn: Session, job: Job) -> dict[str, int]:
-    """Return the sub-jobs that the minimum numbers of sub-groups need; they are placed first (spec 04 §4.1 rule 8)."""
+    """Return the sub-jobs that a job must still start to have its minimum number of sub-groups (spec 04 §4.1 rule 8).
+
+    The result maps each one's key to its position in sub-job order. These sub-jobs are placed first.
+    """
     minimums = job.group_minimums()
     count = dict.fromkeys(minimums, 0)
     unready: LiveQueue[SubJob] = LiveQueue(lambda a, b: orders.sub_job_less(ssn, a, b))

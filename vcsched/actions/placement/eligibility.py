@@ -17,10 +17,12 @@ _IGNORED: Final = "TopologyIgnored"
 
 
 def may_be_placed(ssn: Session, job: Job) -> bool:
-    """Return whether a job is admitted, not backing off, valid, and asks for no impossible topology.
+    """Return whether a job may be given nodes: it is admitted, is not backing off, is valid, and has a valid topology
+    request.
 
-    The reason for a refusal is recorded on the job. The answer changes when the job or a plugin's `job_valid` answer
-    changes, or when the back-off ends; the scheduler then increments `ClusterState.global_version`.
+    The reason for a refusal is recorded on the job. The answer can change when the job changes, when a plugin's
+    `job_valid` answer changes, or when the back-off ends. When a back-off ends, the scheduler increments
+    `ClusterState.global_version`.
     """
     return is_due(ssn, job) and ssn.valid(job) and _has_usable_topology(ssn, job)
 

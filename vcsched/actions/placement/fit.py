@@ -52,11 +52,11 @@ def may_hold(ssn: Session, queue: Queue, task: Task) -> bool:
 
 
 def fit_test(ssn: Session, ask: Ask, node: Node, queue: Queue) -> Test:
-    """Return a function that checks whether the task could be pipelined on a node.
+    """Return a function that checks whether the task could be pipelined on a node: resources, queue limits and filters.
 
-    The returned function looks at the current cluster state each time. There is one exception, under Volcano's rules:
-    Volcano ignores how evictions change pod affinity and spread constraints. So these filters keep the answer that they
-    gave when `fit_test` was called.
+    The function reads the current cluster state on each call, so it can be called again after each eviction. With the
+    switch `evictUnchecked`, it imitates Volcano, which ignores how evictions change pod affinity and spread
+    constraints. These filters then keep the answer that they gave when `fit_test` was called.
     """
     search, task, row = ssn.search, ask.task, node.row
     frozen = not ssn.eviction_policy.asks_filters
@@ -91,8 +91,8 @@ def blockers(ssn: Session, ask: Ask, node: Node) -> list[Task]:
 class WithoutLeaving:
     """A context manager in which filters see a node as if the node's terminating pods were already gone.
 
-    Resources that former pods still hold on the node are hidden too. If `ask` is given, terminating pods on other nodes
-    are also hidden where they block the task of `ask` (see `blockers`).
+    It also hides held resources, such as devices, that the node still reports for pods that have left. If `ask` is
+    given, it also hides the terminating pods on other nodes that keep the task off this node (see `blockers`).
     """
 
     def __init__(self, ssn: Session, node: Node, ask: Ask | None = None) -> None:
@@ -106,7 +106,9 @@ class WithoutLeaving:
             self._leaving = [t for t in tasks if t.status == RELEASING and not (t.hidden or t.lingers)]
 
     def __enter__(self) -> bool:
-        """Hide the terminating pods and what former pods still hold, and return whether anything was hidden."""
+        """Hide the terminating pods, and the resources of pods that have left. Return whether there was anything to
+        hide.
+        """
         for task in self._leaving:
             self._accounting.place(task, RELEASING, task.node, hidden=True)
         if self._kinds:

@@ -1,8 +1,8 @@
 """Nominated nodes: placing a pod on the node where resources were freed for it.
 
-A pod that was pipelined after an eviction carries the node's name as its nominated node. Until it is bound, terminating
-pods on that node count as gone, so that no further pod is evicted for it (spec 04 §10). `LingeringPods` limits how
-long that lasts.
+A pod that was pipelined after an eviction carries the node's name as its nominated node. Until the pod is bound, the
+terminating pods on that node count as gone, so that no more victims are evicted for it (spec 04 §10). `LingeringPods`
+limits how long a terminating pod counts as gone.
 """
 
 from collections import deque
@@ -36,8 +36,11 @@ def has_nomination(job: Job) -> bool:
 
 
 def show_leaving(ssn: Session) -> None:
-    """Make the pods that this session has evicted visible to filters again. Call it before binding pods: a victim's
-    host ports and affinity terms count until it has terminated."""
+    """Make the pods that this session has evicted visible to filters again. Their eviction hid them, as if they were
+    gone.
+
+    Call this before binding pods, because a victim's host ports and affinity terms count until it has terminated.
+    """
     if not ssn.eviction_policy.keeps_nominations:
         return
     for op in ssn.journal:
@@ -49,14 +52,14 @@ def show_leaving(ssn: Session) -> None:
 def place_on_nominated_nodes(
     ssn: Session, work: dict[Job, deque[Task]], partially_bound: list[Job], could_be_whole: Callable[[Job], bool]
 ) -> None:
-    """Place jobs on their nominated nodes, if the jobs still fit there. This runs before other jobs are placed.
+    """Place jobs on their nominated nodes, if the jobs still fit there. Call this before other jobs are placed.
 
-    Partially bound gangs go before jobs of equal or lower priority. If a job starts, its remaining tasks stay in
-    `work`.
+    `work` has each job's tasks that are still to be placed. Partially bound gangs go before jobs of equal or lower
+    priority. If a job starts, its remaining tasks stay in `work`.
 
-    A job that still waits for victims to terminate tries to start on other nodes. The exception is when a partially
-    bound gang with precedence may need these other nodes, and `could_be_whole` is true for that gang. A job that does
-    not start stays pipelined until the session ends, and is removed from `work`.
+    A job whose victims are still terminating tries to start on other nodes instead. It may not if a gang in
+    `partially_bound` goes before it and could be completed now, which `could_be_whole` tells. A job that does not start
+    stays pipelined until the session ends, and is removed from `work`.
     """
     if not ssn.eviction_policy.keeps_nominations:
         return
@@ -120,9 +123,10 @@ def _claim_nodes(ssn: Session, job: Job, work: dict[Job, deque[Task]]) -> Statem
 def _precedence_to_beat(
     ssn: Session, waiting: list[Job], partially_bound: list[Job], could_be_whole: Callable[[Job], bool]
 ) -> float:
-    """Return the priority that a nominated job must exceed to start on other nodes instead of waiting for victims.
+    """Return the priority that a nominated job must exceed to start on other nodes, instead of waiting for its victims.
 
-    This protects the first partially bound gang that could be completed now. `partially_bound` is sorted by precedence.
+    The idle nodes should go first to a partially bound gang that could be completed now. The result is the `precedence`
+    of the first such gang in `partially_bound`, which is sorted by precedence, or minus infinity if there is none.
     """
     if not waiting or ssn.compat.first_choice_stands:
         return inf
@@ -147,7 +151,8 @@ def _start(job: Job, statement: Statement, work: dict[Job, deque[Task]]) -> None
 def _may_take_guaranteed(ssn: Session, job: Job, task: Task) -> bool:
     """Return whether another queue has an unused guarantee of a resource that the task requests.
 
-    The idle nodes may then be kept for that guarantee. Moving the job to the idle nodes would fragment their resources.
+    The idle nodes may then be kept free for that queue. A nominated job should not move to them, because that would
+    leave partly used nodes in place of whole ones.
     """
     if not ssn.queue_shares.keeps_guarantees or job.queue is None:
         return False

@@ -22,12 +22,14 @@ def may_mix_types(ssn: Session, job: Job) -> bool:
 
 
 def single_types(ssn: Session, job: Job, placed: list[Task], nodes: NodeSet, available: FloatArray) -> list[NodeSet]:
-    """Return one node set for each GPU type that might hold all pods of a gang that now has mixed types.
+    """For a gang that was just placed on several GPU types, return the nodes of each type that might hold the whole
+    gang.
 
-    The type that most pods got comes first. The list is empty if the gang has a single type already.
+    There is one node set for each such type, and the type that most pods got comes first. The list is empty if the gang
+    has a single type already.
 
     - `placed`: the gang's pods that were just placed and can still move.
-    - `available`: the further resources that the pods may take, by resource and node row.
+    - `available`: what the pods may take in addition to what they hold, by resource and node row.
     """
     columns, table = ssn.type_columns, ssn.node_table
     members = [task for task in job.tasks.values() if task.node is not None and task.status != RELEASING]

@@ -39,7 +39,10 @@ class Placement(NamedTuple):
 
 
 class GangPlacer:
-    """Places gangs on nodes during one action. A caller that chooses the domains itself calls `parts` directly."""
+    """Places gangs on nodes during one action.
+
+    A caller that chooses the topology domains itself uses the attribute `parts`, a `DomainSearch`, in place of `place`.
+    """
 
     def __init__(self, ssn: Session, mode: Mode = ALLOCATE_OR_WAIT) -> None:
         self._ssn, self._mode = ssn, mode
@@ -48,8 +51,9 @@ class GangPlacer:
     def place(self, job: Job, tasks: deque[Task], nodes: NodeSet = ALL_NODES) -> Placement:
         """Place a job's minimum. If the job already has its minimum, place one more pod, segment or sub-group.
 
-        `tasks` must be in task order. On return, `tasks` holds only the tasks that are worth a further call. If a gang
-        gets several GPU types, the placer tries again with each single type.
+        `tasks` are the pods to place, in task order. The call modifies the deque: afterwards it has only the pods that
+        a further call could still place. If a gang gets several GPU types, the placer tries again with each single
+        type.
         """
         ssn = self._ssn
         if not self._mode.allocates or not may_mix_types(ssn, job):

@@ -1,7 +1,8 @@
-"""Places the tasks of one sub-job on a node set until its minimum is reached (spec 04 §4.4).
+"""Gives nodes to pending tasks one by one, until their job or sub-group has its minimum (spec 04 §4.4).
 
-The result is a statement if the sub-job is ready or pipelined; otherwise everything is undone. For each task that is
-refused, the reason and a retry condition are added to `Reasons`.
+The result is a statement if the minimum is allocated or pipelined. Otherwise everything is undone. For each task that
+is refused, the reason and a retry condition are added to `Reasons`. A job without sub-groups is treated as a single
+sub-job.
 """
 
 import logging
@@ -59,8 +60,9 @@ AFTER_EVICTIONS: Final = Mode(allocates=False, pipelines=True)
 
 
 class PodRun:
-    """Places the tasks of sub-jobs during one action. Between calls, it remembers which roles of a sub-job
-    have failed.
+    """Places the tasks of a job or sub-group greedily, one by one, during one action.
+
+    Between calls, it remembers for which roles of a sub-job a task has found no node.
     """
 
     def __init__(self, ssn: Session, mode: Mode) -> None:
@@ -73,7 +75,9 @@ class PodRun:
                 self._note_role(ssn.cluster_state.tasks[uid])
 
     def forget(self, sub: SubJob) -> None:
-        """Clear the failed roles of a sub-job, before it is tried on another node set."""
+        """Forget which roles of a sub-job have found no node. Call this before the sub-job is tried on another node
+        set.
+        """
         self._failed_roles.pop(sub.key, None)
 
     def run(
@@ -88,10 +92,14 @@ class PodRun:
         packer: Packer | None = None,
         wanted: int = 0,
     ) -> Statement | None:
-        """Take tasks from the left of `tasks` and place them on `nodes`.
+        """Take tasks from the left of `tasks` and place them on `nodes`, until the sub-job `sub` has its minimum.
 
-        Return the statement if the sub-job is ready or pipelined afterwards, or, with `wanted`, if that many tasks were
-        placed. Otherwise undo everything and return None. A `packer` gets the first try at choosing each task's node.
+        Return the statement if that minimum is allocated or pipelined. Otherwise undo everything, and return None.
+        Failures are added to `reasons`.
+
+        - `wanted`: if not 0, the call succeeds if it places at least this many tasks.
+        - `packer`: gets the first try at choosing each task's node.
+        - `hypernode`: the name of the domain of `nodes`, for messages.
         """
         ssn, given, queue = self._ssn, nodes, job.queue
         assert queue is not None
@@ -176,8 +184,10 @@ class PodRun:
         return choice if choice is None or choice.idle or self._pipelines else None
 
     def _nominated(self, ask: Ask, task: Task, nodes: NodeSet, errors: RoleErrors | None) -> Choice | None:
-        """Return the task's nominated node if it is in `nodes` and still takes the task. A search through all nodes
-        clears a nomination that no longer holds."""
+        """Return the task's nominated node if it is in `nodes` and still takes the task; otherwise None.
+
+        If the node no longer takes the task, and `nodes` is the whole cluster, the pod's nomination is cleared.
+        """
         ssn = self._ssn
         node = ssn.nodes.get(task.nominated)
         if node is not None and node.row in nodes:
@@ -196,9 +206,10 @@ class PodRun:
         return search.choose_in(ask, nodes) if left is None else search.choose(ask, left)
 
     def _open_to_role(self, ask: Ask, rows: IntArray | None, errors: RoleErrors | None) -> IntArray | None:
-        """Return `rows` (None: all nodes) without the nodes that refused an earlier pod of the task's role.
+        """Return `rows` without the nodes that have refused an earlier pod of the task's role. `rows` may be None for
+        all nodes.
 
-        Return None if that removes no feasible node.
+        Return None if none of those nodes would take this task anyway, so that the caller need not narrow its search.
         """
         if errors is None or not ask.task.role:
             return None
@@ -227,8 +238,10 @@ class PodRun:
         ssn.observe_placed(task.job)
 
     def _has_enough(self, job: Job, sub: SubJob) -> bool:
-        """Return whether to stop pipelining tasks. Resources that are being released are held for a gang's minimum
-        only, not for all its pods."""
+        """Return whether a job or sub-group has enough pods pipelined, so that no more are.
+
+        Resources that are being released are held only for a gang's minimum, and not for all its pods.
+        """
         return not self._ssn.compat.reserve_all_replicas and self._may_wait(job, sub)
 
     # ------------------------------------------------------------------ failures
@@ -241,7 +254,11 @@ class PodRun:
             reasons.share_speaker = ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue)
 
     def _no_node(self, ask: Ask, nodes: NodeSet, given: NodeSet, reasons: Reasons) -> FitRecord:
-        """Return why none of `nodes` takes a task. `nodes` is `given` without the nodes that recently refused binds."""
+        """Return why no node takes a task, and add retry conditions to `reasons`.
+
+        `given` are the nodes that the caller asked for. `nodes` are those that were searched, which leaves out the
+        nodes to which binds were recently refused.
+        """
         ssn = self._ssn
         record = ssn.search.failure_in(ask, nodes, room=True)
         if not record.is_for_room or nodes.rows is not None:  # a changed node may also join the set
@@ -305,9 +322,11 @@ class PodRun:
         failed.setdefault(task.role, {})[self._ssn.search.shapes.of(task)] = record
 
     def _skips_role(self, sub: SubJob, task: Task, reasons: Reasons) -> bool:
-        """Return whether to skip a task because one of the same role has failed (spec 04 §4.4 rule 4).
+        """Return whether to skip a task because an equal task of its role has already found no node (spec 04 §4.4 rule
+        4).
 
-        If so, record that as the task's reason.
+        If so, add the task's reason to `reasons`. With the switch `roleSkip`, any task of the same role counts as
+        equal.
         """
         failed = self._failed_roles.get(sub.key, {}).get(task.role)
         if not failed:
@@ -322,8 +341,8 @@ class PodRun:
     def _goes_on(self, job: Job, sub: SubJob, wanted: int, possible: int) -> bool:
         """Return whether to try further tasks after one task has failed (spec 04 §4.4 rule 9).
 
-        If `wanted` is not 0, continue while `possible` is at least `wanted`. Otherwise continue while the sub-job can
-        still reach its minimum.
+        If `wanted` is 0, continue while the sub-job can still reach its minimum. Otherwise continue while `possible`,
+        the number of tasks that are placed or untried, is at least `wanted`.
         """
         if wanted:
             return possible >= wanted
@@ -341,7 +360,9 @@ class PodRun:
 
 
 def give_up(statement: Statement, reasons: Reasons) -> None:
-    """Undo the placements of a gang that does not reach its minimum, and note where its pods would have fitted."""
+    """Undo the placements of a gang that has not reached its minimum. Record in `reasons` which node each of these pods
+    had found.
+    """
     for op in statement.ops:
         reasons.attempts[op.task] = Attempt(op.task.status, op.node, False)
     statement.rollback()
@@ -365,20 +386,24 @@ def taking_rows(ssn: Session, job: Job, rows: IntArray | None) -> IntArray | Non
 
 
 def is_ready(ssn: Session, job: Job, sub: SubJob) -> bool:
-    """Return whether a sub-job has its minimum allocated. A job without sub-groups is asked as a whole."""
+    """Return whether the sub-job `sub` has its minimum allocated. If the job has no sub-groups, check the job's own
+    minimum.
+    """
     return ssn.sub_job_ready(sub) if job.policies else ssn.job_ready(job)
 
 
 def is_pipelined(ssn: Session, job: Job, sub: SubJob) -> bool:
-    """Return whether a sub-job has its minimum allocated or pipelined. A job without sub-groups is asked as a whole."""
+    """Return whether the sub-job `sub` has its minimum allocated or pipelined. If the job has no sub-groups, check the
+    job's own minimum.
+    """
     return ssn.sub_job_pipelined(sub) if job.policies else ssn.job_pipelined(job)
 
 
 def _missing(job: Job, placed: int) -> int:
-    """Return how many pods a job lacked for its minimum before the last `placed` pods were placed.
+    """Return how many equal pods a job needed for its minimum, before the last `placed` pods were placed; at least 1.
 
-    The result is at least 1, except that 0 means that no single number applies. That is the case if the pods differ, or
-    if roles or sub-groups have their own minimums.
+    Return 0 if one number cannot describe the need, because the pods differ, or roles or sub-groups have their own
+    minimums.
     """
     if job.policies or job.role_minimum or len({task.form for task in job.pending.values()}) > 1:
         return 0

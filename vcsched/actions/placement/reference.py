@@ -1,9 +1,12 @@
-"""Volcano's search for a job with sub-groups or a `networkTopology`: every listed HyperNode is tried (spec 04 §4.5).
+"""Volcano's placement of a job with sub-groups or a `networkTopology`, which tries every listed HyperNode
+(spec 04 §4.5).
 
-Each trial places the tasks in the cluster state, saves the result as a plan and undoes it; then the best plan is
-replayed. Placed sub-jobs stay until the job is ready or pipelined, and all are undone if it fails. Plugins list the
-domains to try (gradients). Without such a plugin the root is the only one. It is used with `volcanoTopology`, and
-with a custom plugin that lists domains.
+It is used with the switch `volcanoTopology`, and with a custom plugin that lists domains. Plugins list the domains to
+try, in groups that Volcano calls gradients. Without such a plugin, the whole cluster is the only domain.
+
+Each domain gets a dry run, which is saved as a plan and then undone. The plan with the best score is replayed. Within a
+dry run, sub-jobs are placed one after another until the job has its minimum. If the job does not reach it, all are
+undone.
 """
 
 from collections import deque
@@ -28,7 +31,9 @@ Work = dict[str, "deque[Task]"]
 
 
 class Solution(NamedTuple):
-    """A successful trial of a job in one domain: its score, the plan to replay, and the tasks that are left."""
+    """A successful dry run of a job in the domain `hypernode`: its score, the plan to replay, and the tasks that are
+    left.
+    """
 
     hypernode: str
     score: float
@@ -38,7 +43,10 @@ class Solution(NamedTuple):
 
 
 class DomainTrials:
-    """Places jobs that have sub-groups. It chooses the domains, and `PodRun` places each sub-job inside one."""
+    """Volcano's placement of jobs with sub-groups or a `networkTopology`.
+
+    This class chooses the domains, and `PodRun` places the pods of each sub-job inside its domain.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -75,7 +83,11 @@ class DomainTrials:
     # ------------------------------------------------------------------ one domain for the job
 
     def _try(self, job: Job, hypernode: str, work: Work, required: dict[str, int]) -> Solution | None:
-        """Try a job in one domain and undo the trial. Returns None if the job gets neither ready nor pipelined."""
+        """Place a job in one domain in a dry run, and return the result. Return None if the job does not get its
+        minimum there.
+
+        `work` has the tasks to place by sub-job, and `required` the sub-jobs that are placed first.
+        """
         ssn = self._ssn
         job.fit_errors = {}
         held = {key: sub.allocated_hypernode for key, sub in job.subjobs.items()}
@@ -151,13 +163,16 @@ class DomainTrials:
     # ------------------------------------------------------------------ the decision
 
     def _decide(self, job: Job, chosen: Solution) -> None:
-        """Store the HyperNodes chosen for the job and its sub-jobs in the session, until `keep` records them in the
-        job.
+        """Remember, for this session, which HyperNodes were chosen for a job and its sub-jobs.
+
+        `keep` copies them to the job if its placement is committed.
         """
         self._ssn.domain_decisions[job.key] = (chosen.hypernode, chosen.decided)
 
     def keep(self, job: Job) -> None:
-        """Record the chosen hypernodes in a job that was committed."""
+        """Set `allocated_hypernode` on a job and its sub-jobs from the domains that `run` chose. Call this after the
+        commit.
+        """
         decision = self._ssn.domain_decisions.pop(job.key, None)
         if decision is None:
             return

@@ -27,10 +27,10 @@ class RoleErrors:
         return ssn.compat.role_skip and arguments.bool("predicateErrorCacheEnable", True)
 
     def stand_against(self, task: Task, looked_at: BoolArray, passing: BoolArray) -> BoolArray:
-        """Return bool[n]: the nodes that pass the filters for the task, but refused an earlier pod of its role.
+        """Return a mask of the nodes that pass the filters for the task, but have refused an earlier pod of its role.
 
-        Also record the nodes in `looked_at` that are not `passing` as having refused the role. The task must have a
-        role.
+        Also record which nodes refuse this task: those in the mask `looked_at` that are not in the mask `passing`. The
+        task must have a role.
         """
         key = (task.job_key, task.role)
         before = self._closed.get(key)

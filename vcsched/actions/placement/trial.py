@@ -1,7 +1,8 @@
-"""Trials: remove pods and place others tentatively, to see what the filters and queue limits would then accept.
+"""Dry runs that remove some pods and place others, to see what the filters and queue limits would then accept.
 
-A trial changes the cluster state itself, as the dry run of an eviction does, so every plugin sees the real situation.
-All of it is undone before the session goes on.
+The class `Trial` changes the cluster state itself, so every plugin sees the situation as it would be. All of it is
+undone before the session goes on. It has nothing to do with the trials of `plan` and `when`, which run in a forked
+process.
 """
 
 from collections import deque
@@ -23,10 +24,10 @@ if TYPE_CHECKING:
 
 
 class Trial:
-    """Tentative removals and placements of pods. The caller must call `close`, which undoes them all.
+    """A dry run of removals and placements of pods. The caller must call `close`, which undoes them all.
 
-    Set `is_complete` if the trial removes every pod that is expected to end. Queue guarantees are enforced only in such
-    a trial.
+    Set `is_complete` if the dry run removes every pod that is expected to end. Only then are the guarantees of queues
+    enforced in it.
     """
 
     def __init__(self, ssn: Session, *, is_complete: bool = False) -> None:
@@ -90,7 +91,7 @@ class Trial:
         self._statement.rollback(mark)
 
     def close(self) -> None:
-        """Undo the whole trial."""
+        """Undo all removals and placements of this dry run."""
         try:
             self.rollback(0)
             del self._ssn.journal[self._journal_length :]

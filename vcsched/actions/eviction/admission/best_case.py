@@ -22,11 +22,18 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 MOST_REMOVED: Final = 2_000
-"""The most victims that a dry run for admission removes. Beyond it the eviction actions decide, within their budget."""
+"""The most victims that a dry run for admission removes.
+
+If the dry run would need more, the job is assumed to fit and is admitted. The eviction actions then find out whether it
+does.
+"""
 
 
 class BestCase:
-    """The cluster as it would be without the evictable pods of some jobs. Valid until a pod is placed or evicted."""
+    """Checks whether pending gangs would fit if all evictable pods of the jobs in `losers` were gone.
+
+    An instance is valid until a pod is placed or evicted.
+    """
 
     def __init__(self, ssn: Session, losers: Iterable[Job]) -> None:
         self._ssn = ssn
@@ -41,8 +48,8 @@ class BestCase:
     def may_fit(self, job: Job) -> bool:
         """Return whether the job's minimum might be placed if all possible victims were gone.
 
-        Also return True if the answer cannot be known. That is the case when pods of the job are missing or gated, or
-        may need to run near a victim.
+        Also return True if the answer cannot be known. That is the case if pods of the job are missing or gated, if
+        they have a pod affinity that a victim might satisfy, or if there are too many victims to try.
         """
         ssn = self._ssn
         tasks, wanted = waiting_tasks(ssn, job), pods_wanted(ssn, job)
@@ -74,7 +81,9 @@ class BestCase:
             trial.close()
 
     def _slots(self, tasks: list[Task]) -> FloatArray:
-        """Return an upper bound on how many of the pods fit each node."""
+        """Return, by node row, an upper bound on how many of these pods would fit once all possible
+        victims are gone.
+        """
         slots: FloatArray = np.zeros(self._free.shape[1])
         for alike in wanted_pods(self._ssn, tasks):
             slots += alike.at_most(alike.slots(self._free))

@@ -1,6 +1,7 @@
-"""Retry hints for jobs that are not admitted, and whose queue may not reclaim for them yet.
+"""Tells when to retry a job that was not admitted because its queue's share does not allow it to reclaim.
 
-A queue can gain that right while nothing is freed: a node returns, another queue borrows, or a queue's request falls.
+Waiting for freed resources is not enough, because a queue can gain the right to reclaim while nothing is freed. For
+example, a node returns, another queue borrows, or a queue's request falls. The right is therefore checked periodically.
 """
 
 from collections.abc import Callable, Hashable
@@ -18,14 +19,18 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
 
 CHECK_S: Final = 10.0
-"""The interval between checks. A check for a job without pods divides the whole cluster again."""
+"""The seconds between two checks of whether queues may now reclaim for their jobs that are not admitted.
+
+A check is costly: for a job without pods, it computes the shares of all queues again.
+"""
 
 
 class Demand(NamedTuple):
-    """The needs of one job, for which its queue would reclaim resources.
+    """What a job that is not admitted yet would reclaim resources for.
 
-    - `tasks`: the pods that make up the job's minimum.
-    - `minimum`: the job's `minResources`, which is used while the pods do not exist yet.
+    - `queue`: the job's queue.
+    - `tasks`: the pods that make up the job's minimum, or [] if they do not exist yet.
+    - `minimum`: the job's `minResources`, which is used only if `tasks` is empty.
     """
 
     queue: Queue
@@ -44,9 +49,10 @@ class _Entitlement:
 
 
 class Entitlements:
-    """Tracks, across sessions, each `Demand` for which a queue may not reclaim yet.
+    """Tracks, across sessions, the needs of jobs for which their queues may not reclaim yet, and notices when that
+    changes.
 
-    Equal demands share one entry. An entry is kept for as long as a job waits for it.
+    Jobs with an equal `Demand` share one entry. An entry is kept for as long as a blocked job waits for it.
     """
 
     def __init__(self) -> None:
@@ -54,7 +60,10 @@ class Entitlements:
         self._check_at = 0.0
 
     def check(self, ssn: Session, may_reclaim: Callable[[Demand], bool]) -> None:
-        """Recheck for each stored demand whether its queue may now reclaim for it, at most every `CHECK_S` seconds."""
+        """Check again whether each waiting job's queue may now reclaim for it, so that the job's retry hint is met.
+
+        This does nothing if the last check was less than `CHECK_S` seconds ago.
+        """
         if ssn.steady >= self._check_at:
             self._check_at = ssn.steady + CHECK_S
             for entry in list(self._entries.values()):
@@ -65,7 +74,7 @@ class Entitlements:
                     entry.is_given = True  # the fault recurs in the job's own turn, where it is reported
 
     def hint(self, demand: Demand) -> RetryHint:
-        """Return a retry hint for a refused demand. The hint is met once the queue may reclaim for the demand."""
+        """Return a retry hint that is met once `demand.queue` may reclaim the resources that `demand` describes."""
         key = demand.queue, tuple([task.request for task in demand.tasks]), tuple(demand.minimum.items())
         entry = self._entries.setdefault(key, _Entitlement(demand))
         entry.demand, entry.is_given = demand, False

@@ -26,10 +26,11 @@ class _InQueue(NamedTuple):
 
 
 class Obtainable:
-    """Cache of the resources that preemption could obtain, by queue and preemptor priority.
+    """Cache of the resources that a job could obtain by preempting, by queue and by the job's priority.
 
-    The cache lasts across sessions, because retry hints read it. A hint recomputes an entry when the queue's usage or
-    admitted minimums of the hint's resource have changed.
+    The cache lasts across sessions, because the retry hints of blocked jobs read it. A hint is about one resource. It
+    recomputes its entry when the queue's usage of that resource has changed, or what the queue's admitted jobs need of
+    it.
     """
 
     _ssn: Session
@@ -47,8 +48,8 @@ class Obtainable:
     def of(self, queue: Queue, priority: int) -> list[float] | None:
         """Return the resources, by column, that a job of this priority could obtain by preempting in the queue.
 
-        Add what the queue's less important jobs hold to what is free for the queue. Then subtract what admitted jobs of
-        at least this priority still need. Return None if no less important job could lose a pod.
+        That is what is free for the queue, plus what its less important jobs hold, minus what its admitted jobs of at
+        least this priority still need. Return None if no less important job could lose a pod.
         """
         found = self._read(queue, priority)
         amounts = [amount + self._free_for(queue, column) for column, amount in enumerate(found.amounts)]
@@ -89,7 +90,8 @@ class Obtainable:
 
 
 def expects_resources(ssn: Session, job: Job) -> bool:
-    """Return whether the needs of an admitted job reduce what later jobs of the same queue can obtain.
+    """Return whether an admitted job is expected to get its resources, so that later jobs of its queue cannot count on
+    them.
 
     The answer is False for a job that has found neither nodes nor victims. Such a job may never start, and must not
     keep other jobs from evicting.
@@ -103,6 +105,6 @@ def expects_resources(ssn: Session, job: Job) -> bool:
 
 
 def lower_jobs(ssn: Session, queue: Queue, priority: int) -> list[Job]:
-    """Return the jobs of a queue below a priority that could lose pods."""
+    """Return the jobs of a queue that have a lower priority than `priority`, and have pods that could be preempted."""
     lower = [job for job in queue.jobs.values() if job.priority < priority and not job.is_all_pending()]
     return [job for job in lower if ssn.preemptable.could_lose(job)]

@@ -31,8 +31,9 @@ if TYPE_CHECKING:
 class EvictionProspects:
     """Predicts, during one run of `enqueue`, whether evictions could free enough resources for a rejected job.
 
-    It compares sums first and then, if the job's pods exist, asks the gang placer. The eviction actions decide later
-    which pods are victims. After a negative answer, `hints` says when to retry that job.
+    It compares resource totals first. If the job's pods exist, it then tries to place them in a dry run. The eviction
+    actions decide later which pods are victims. After `could_make_room` has returned False, `hints` says when to retry
+    that job.
     """
 
     def __init__(self, ssn: Session, obtainable: Obtainable, entitlements: Entitlements) -> None:
@@ -73,10 +74,10 @@ class EvictionProspects:
         return False
 
     def _with_types(self, job: Job, minimum: dict[str, float]) -> list[dict[str, float]]:
-        """Return the variants of a job's minimum resources by GPU type.
+        """Return the alternative sets of amounts that a job without pods might reclaim, depending on its GPU type.
 
-        There is one variant if the job's types are known. Otherwise there is the plain minimum, and one variant for
-        each type that its pods may ask for.
+        If the job's GPU types are known, the only alternative is `minimum` with these types added. Otherwise the
+        alternatives are `minimum` itself, and `minimum` with its GPUs counted as each of the cluster's types in turn.
         """
         if job.min_types is not None:
             return [minimum | job.min_types]
@@ -85,7 +86,7 @@ class EvictionProspects:
         return [minimum, *[minimum | {names[each]: amount} for base, amount in asked for each in of_base[base]]]
 
     def may_reclaim(self, demand: Demand) -> bool:
-        """Return whether the shares allow a queue to reclaim for a demand."""
+        """Return whether queue shares allow a job's queue to reclaim the pods or amounts in `demand`."""
         queue, tasks, minimum = demand
         return self._by_reclaiming(queue, tasks) if tasks else self._by_reclaiming_later(queue, minimum)
 
@@ -145,10 +146,10 @@ class EvictionProspects:
         return self._best_cases[queue, below]
 
     def _by_reclaiming_later(self, queue: Queue, minimum: Mapping[str, float]) -> bool:
-        """Return whether the queue could reclaim a job's minimum resources once the job's pods exist.
+        """Return whether the queue could reclaim a job's `minimum` resources, once the job's pods exist.
 
-        The minimums of the jobs admitted earlier count too. This serves vcjobs, whose controller creates pods only
-        after admission.
+        The queue's share must also cover the minimums of the jobs that were admitted earlier. This check is for jobs
+        such as vcjobs, whose controller creates pods only after admission.
         """
         ssn = self._ssn
         before = ssn.queue_table.inqueue[:, queue.row] + self._admitted_amounts.get(queue, 0.0)

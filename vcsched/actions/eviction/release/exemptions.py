@@ -1,4 +1,4 @@
-"""Decides which broken gangs keep their surviving pods, because evicting those would do lasting harm."""
+"""Decides which broken gangs must not be released, because evicting their surviving pods would do lasting harm."""
 
 from math import inf
 from typing import TYPE_CHECKING, Final
@@ -26,7 +26,10 @@ _COUNT_EVICTIONS: Final = {
     "batch/v1": "whose podFailurePolicy does not ignore DisruptionTarget",
     "kubeflow.org/v1": "whose operator may not restart an evicted pod",
 }
-"""The API versions of pod owners that may count an eviction as a failure, each with a clause that says when."""
+"""The API versions of the pod owners that may count an evicted pod as a failure of the job.
+
+Each value is a clause for a message, which says why the owner does so.
+"""
 
 
 def exemption(ssn: Session, job: Job, survivors: list[Task]) -> str:
@@ -46,9 +49,9 @@ def exemption(ssn: Session, job: Job, survivors: list[Task]) -> str:
 
 
 def _doubt(ssn: Session, job: Job, survivors: list[Task]) -> str:
-    """Return a reason not to evict the surviving pods of a broken gang, or "".
+    """Return a clause that says why a broken gang's surviving pods should not be evicted, or "".
 
-    This function gives only the reasons that a user may overrule with an annotation on the job.
+    These are only the reasons that a user can overrule, by setting the annotation `KEEP_BROKEN_GANG` to false.
     """
     if not (podflags.is_gang_victim(job.obj) and all(task.preemptable for task in survivors)):
         return "they are not preemptable"

@@ -1,13 +1,13 @@
-"""Enforces the time limit of gangs that hold nodes without having their minimum of pods.
+"""Limits how long a gang may hold nodes without having its minimum of pods.
 
 There are two cases:
 
-- The gang was never complete, so it has done no work. The gang releases its nodes when the time is up, and is then
-  paused.
-- The gang is *broken*: it was complete, and its surviving pods may hold state. The gang releases its nodes only if some
-  job can then start. The gang is paused only until that job has the nodes.
+- The gang was never complete, so it has done no work. When the time is up, its pods are evicted, and it is not
+  scheduled again for a while.
+- The gang is *broken*: it was complete, and its surviving pods may hold state. When the time is up, these pods are
+  evicted only if some job can then start. The gang is scheduled again as soon as that job has the nodes.
 
-The times are kept in memory, so a restart of the scheduler only delays a release.
+The times are kept only in memory. A restart of the scheduler starts them again, which delays a release.
 """
 
 from collections import deque
@@ -49,7 +49,7 @@ _OTHERS_FIRST: Final = "other jobs get their turn first"
 class _Partial:
     """The state of one partially bound gang.
 
-    `since` is the monotonic time from which its time limit counts, and `times` is how often it has released its nodes.
+    `since` is the steady time from which its time limit counts. `times` is how often it has had to give up its nodes.
     """
 
     uid: str
@@ -73,7 +73,10 @@ class PartialGangs:
         self._searched: tuple[int, list[Job]] = -1, []  # the version of the cluster, and the gangs
 
     def release_due(self, ssn: Session) -> None:
-        """Release the gangs whose time is up. Call it after the actions, while their placements are in effect."""
+        """Evict the remaining pods of the partially bound gangs whose time is up.
+
+        Call this after the actions, before the session undoes their tentative placements.
+        """
         new = [job for job in ssn.touched.values() if job.min_available > 1 and job not in self._gangs]
         for job in ssn.cluster.object_faults.select(new, lambda job: _is_partial(ssn, job)):
             self._gangs[job], self._look_at = _Partial(job.uid, ssn.steady), ssn.steady
@@ -121,7 +124,10 @@ class PartialGangs:
             self._release(ssn, found)
 
     def _is_due(self, ssn: Session, job: Job) -> bool:
-        """Return whether a broken gang may be released now, and set `job.release_note` to explain whether or when."""
+        """Return whether a broken gang may be released now.
+
+        Also set `job.release_note`, which tells the user when the gang may be released, or why it will not be.
+        """
         survivors, stranded = _survivors(job), ssn.part(StrandedPods).running(job)
         job.release_note = None
         if len(survivors) == len(stranded) or job.awaits_stage or state_of(ssn.cluster_state, job) in STOPPED:
@@ -168,9 +174,9 @@ def recovers_in_s(stranded: StrandedPods, plugin_state: Mapping[str, object], st
 
 
 def _replaced_by(stranded: StrandedPods, task: Task) -> float:
-    """Return the monotonic time at which a gang stops waiting for a pod that is on a dead node.
+    """Return the steady time until which a gang waits for one of its pods that is on a dead node.
 
-    Until that time, the pod may still come back or be replaced.
+    Until that time, the node may still come back, or a controller may replace the pod.
     """
     return stranded.since(task) + max(TOLERATION_S, stranded.spared_s(task)) + REPLACED_S
 
@@ -178,8 +184,8 @@ def _replaced_by(stranded: StrandedPods, task: Task) -> float:
 def _is_partial(ssn: Session, job: Job) -> bool:
     """Return whether a gang holds nodes without having its minimum of pods.
 
-    Pods on a dead node do not count towards the minimum. The exception is when very many nodes are down, because the
-    nodes may then only be cut off from the control plane.
+    Pods on a dead node do not count towards the minimum. They do count while very many nodes are down, because these
+    nodes may only be cut off from the control plane, with their pods still running.
     """
     if not job.whole_with:
         return job.partially_bound and _has_too_few(job)

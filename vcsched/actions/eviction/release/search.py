@@ -51,7 +51,10 @@ class ReleaseSearch:
         self._refused: set[Hashable] = set()  # signatures of candidates
 
     def candidates(self) -> deque[Job]:
-        """Return the jobs to try: the broken gangs, and then all that wait, in queue order and job order."""
+        """Return the jobs that a release might let start, in the order in which to try them.
+
+        The broken gangs themselves come first. All other waiting jobs follow, in queue order and job order.
+        """
         state = self._ssn.cluster_state
         queues, jobs = by_queue(self._ssn, (state.placeable | state.waiting_admission).values())
         found = deque(self._survivors)
@@ -63,9 +66,10 @@ class ReleaseSearch:
         return found
 
     def find(self, candidates: deque[Job]) -> Release | None:
-        """Return a release that lets one of the candidate jobs start, or None.
+        """Return which broken gangs to release so that one of the `candidates` can start, or None.
 
-        Candidates are removed from the left until one would start, or the session's search budget is used up.
+        The jobs are popped from the left of `candidates`, until one would start or the session's search budget is used
+        up. The next session can continue with the rest.
         """
         start = steps_taken(self._ssn)
         while candidates and self._ssn.search_budget.allows_more(steps_taken(self._ssn) - start):
@@ -99,12 +103,14 @@ class ReleaseSearch:
         return None
 
     def _for_waiting(self, candidates: deque[Job]) -> Release | None:
-        """Return a release for the first pending job in `candidates` that could start without the broken gangs, or
-        None.
+        """Return a `Release` for the first pending job in `candidates` that could start if the broken gangs were gone,
+        or None.
 
-        Candidates are removed from the left. The surviving pods are tentatively removed only once for all of them.
+        The jobs that are tried are popped from the left of `candidates`. If the job that could start has no pods yet,
+        it is admitted instead, and the result is None.
         """
         ssn, gangs = self._ssn, list(self._survivors)
+        # The surviving pods are removed only once for all candidates.
         job, trial = candidates.popleft(), self._without(gangs)
         start = steps_taken(ssn)
         try:
@@ -153,7 +159,7 @@ class ReleaseSearch:
         return all(name in index and amount <= free[index[name]] for name, amount in needs_of(job).amounts.items())
 
     def _least(self, job: Job, gangs: list[Job]) -> Release | None:
-        """Return a `Release` of the fewest `gangs` that lets `job` start.
+        """Return a `Release` of only those `gangs` whose nodes or queue limits `job` needs in order to start.
 
         Return None if releasing all the gangs is not enough, or if the job can start without a release.
         """
@@ -170,7 +176,9 @@ class ReleaseSearch:
         return Release(gangs, job)
 
     def _nodes_after(self, job: Job, gangs: list[Job]) -> set[str]:
-        """Return the nodes on which a job would start after the release of some gangs; none if it would not."""
+        """Return the names of the nodes on which a job would start if `gangs` were released. The set is empty if it
+        would not start.
+        """
         successors, own = self._ssn.part(Successors), self._survivors[job] if job in gangs else []
         replacements = [successors.replacement_for(task) for task in own]
         trial = self._without(gangs)
@@ -205,7 +213,10 @@ class ReleaseSearch:
 
 
 def pipelined(ssn: Session, job: Job) -> Statement | None:
-    """Return an open statement that starts a job once the terminating pods are gone, or None."""
+    """Pipeline a job's minimum on the resources that will be free once terminating pods are gone.
+
+    Return the open statement, or None if the job does not fit.
+    """
     statement = GangPlacer(ssn, AFTER_EVICTIONS).place(job, deque(waiting_tasks(ssn, job))).statement
     if statement is None or ssn.job_pipelined(job):
         return statement

@@ -16,9 +16,10 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
 
 MAX_AGE_S = 30.0
-"""The seconds for which a failed attempt is remembered.
+"""The seconds for which a failed attempt to evict is remembered.
 
-Some answers change with time alone, such as the back-off between queues that reclaim from each other.
+An attempt can become successful with time alone, for example when the back-off between two queues that reclaim from
+each other ends.
 """
 
 
@@ -32,12 +33,12 @@ class _Failure(NamedTuple):
 class FailedAttempts:
     """Cache of one action's failed attempts to evict. The key is the signature of a job or a task.
 
-    A failed attempt is repeated only on the nodes that may have changed since the failure:
+    It decides on which nodes a failed attempt is worth repeating:
 
-    - If the cluster state is unchanged, the attempt is not repeated.
-    - If the attempt was recorded with a victim index, each node's result depended only on the node's own pods. The
-      attempt is repeated only on the rows in the index's log, as long as queue, shares and budgets stay the same.
-    - Otherwise the attempt is repeated on all nodes.
+    - On none, if the cluster state is unchanged.
+    - On the nodes in the victim index's `log`, if `add` was given that index. This requires that the queue's usage, the
+      shares and the disruption budgets are unchanged.
+    - On all nodes otherwise.
 
     The cache is emptied every `MAX_AGE_S` seconds.
     """
@@ -49,7 +50,9 @@ class FailedAttempts:
         self._until = 0.0
 
     def begin(self, ssn: Session) -> None:
-        """Empty the table if it is too old."""
+        """Start a run of the action. Forget all failed attempts if `MAX_AGE_S` seconds have passed since that was last
+        done.
+        """
         if self._until <= ssn.steady:
             self._until = ssn.steady + MAX_AGE_S
             self._failures.clear()
@@ -57,7 +60,11 @@ class FailedAttempts:
             self.deferrals.clear()
 
     def add(self, ssn: Session, key: Hashable, index: VictimIndex | None = None, queue: Queue | None = None) -> None:
-        """Record an attempt whose operations were all undone."""
+        """Record that an attempt to evict for the job or task `key` has failed. Its operations must have been undone.
+
+        Pass `index` and `queue` only if the result on each node depended on nothing but that node's own pods. The
+        attempt is then repeated only on the nodes that change.
+        """
         state = ssn.cluster_state
         if not state.uses_caches:
             return
@@ -76,7 +83,10 @@ class FailedAttempts:
             self._paused.add(key)
 
     def stands(self, ssn: Session, key: Hashable) -> bool:
-        """Return whether an attempt can be skipped: it failed earlier, and is paused or nothing has changed since."""
+        """Return whether the attempt to evict for `key` can be skipped because it failed earlier.
+
+        It can if the cluster state has not changed since, or if the attempt was put off with `pause`.
+        """
         failure = self._failures.get(key)
         if failure is None:
             return False

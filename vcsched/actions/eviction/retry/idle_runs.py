@@ -10,7 +10,10 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
 
 MAX_AGE_S = 5.0
-"""The most seconds for which runs are skipped. Some answers change without an event, as when a reservation expires."""
+"""The longest time, in seconds, for which an eviction action skips its runs.
+
+Evictions can become possible without any change of the cluster state, for example when a reservation expires.
+"""
 
 
 class IdleRuns:
@@ -33,6 +36,9 @@ class IdleRuns:
         return False
 
     def end(self, ssn: Session) -> None:
-        """Record the run, unless the search budget may have left out a job."""
+        """Record that the action has completed a run, so that its next runs may be skipped.
+
+        A run does not count as complete if the search budget made it leave out a job.
+        """
         if not ssn.search_budget.has_skipped:
             self._until = ssn.steady + MAX_AGE_S

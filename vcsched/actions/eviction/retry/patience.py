@@ -1,10 +1,14 @@
-"""Defers a reclaim that would destroy much work, as long as borrowers' jobs keep ending and freeing resources.
+"""Defers a reclaim that would destroy much work, in the hope that the borrowers' jobs end by themselves.
 
-- A queue within its own share waits until the waiting has cost as much as the victims would lose.
-- A queue beyond its own share destroys no work. That queue would lose the reclaimed resources again when the idle
-  queues become busy, so work would be lost twice.
+A reclaim is deferred only while the borrowing queues have had jobs end recently. How long it is deferred depends on the
+reclaiming queue:
 
-The wait also ends if `preempt` would otherwise destroy the work that the wait protects.
+- If the queue stays within its own share, it waits until the work that it forgoes equals the work that the victims
+  would lose.
+- If the queue would go beyond its own share, it does not destroy work at all. It would lose the reclaimed resources
+  again when the idle queues become busy, so work would be lost twice.
+
+The wait ends early if, because of it, `preempt` would destroy work anyway (see `let_reclaim_go_first`).
 """
 
 from math import inf
@@ -29,13 +33,18 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 AT_ONCE_S: Final = 3600.0
-"""A reclaim is not deferred if its victims lose less than the queue would by waiting this long."""
+"""The shortest deferral of a reclaim that is worthwhile, in seconds.
+
+If the victims would lose less work than the reclaiming queue forgoes by waiting this long, they are evicted at once.
+"""
 
 
 def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float) -> Deferral | None:
-    """Return why a job should wait instead of making the evictions in `statement`, or None if it should evict now.
+    """Return why a reclaiming job should wait instead of making the evictions in `statement`, or None if it should
+    evict now.
 
-    The statement's operations must be in effect.
+    The statement's operations must not have been undone. `patience_s` is the longest wait, and also how recently a job
+    of each borrowing queue must have ended.
     """
     queue, victims = job.queue, [op.task for op in statement.ops if op.kind == EVICT]
     borrowers = {task.job.queue for task in victims if task.job is not None and task.job.queue is not None}
@@ -67,9 +76,10 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
 
 
 def waiting_owners(ssn: Session) -> list[Job]:
-    """Return the pending jobs that are within their queue's own share, or whose reclaim is deferred to spare work.
+    """Return the pending jobs that can be expected to reclaim. Of several equal jobs only one is returned.
 
-    Of several equal jobs only one is returned. The list is empty if the configuration does not reclaim.
+    These are the jobs that would not borrow, and the jobs whose reclaim is deferred to spare the victims' work. The
+    list is empty if the configuration does not reclaim.
     """
     reclaims = ssn.configuration.reclaims and ssn.eviction_policy.reclaim_spares
     kinds = {
@@ -85,15 +95,17 @@ def _spared_work(ssn: Session, job: Job) -> float:
 
 
 def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, owners: list[Job]) -> Deferral | None:
-    """Defer a job's preemption for this session if the preemption conflicts with a reclaim.
+    """Return a deferral if a job should not preempt in this session because a reclaim should happen first, and
+    otherwise None.
 
-    Return the deferral, or None if there is no conflict. After a conflict, the reclaim stops waiting. `plan` is the
-    preemption, and must be in effect. There are two kinds of conflict:
+    `plan` has the job's preemption, and must not have been undone. `owners` is the result of `waiting_owners`. The
+    reclaim goes first in two cases:
 
-    - The job itself has a deferred reclaim, and `plan` destroys more work than deferring that reclaim saves.
-    - One of `owners` is in another queue, and its reclaim would evict `job` right after `job` has started.
+    - The job itself has a deferred reclaim, and `plan` destroys more work than that reclaim would.
+    - A job in `owners` is in another queue, and its reclaim would evict `job` right after `job` has started.
 
-    An owner whose reclaim is not deferred may be new, or may be unable to reclaim. Such an owner goes first only once.
+    In both cases a deferred reclaim stops waiting. A job in `owners` that has no deferred reclaim may be unable to
+    reclaim at all, so it delays the preemption only once.
     """
     spared = _spared_work(ssn, job)
     loses_more = spared > 0 and loss_of(ssn, [op.task for op in plan.ops if op.kind == EVICT]).work > spared
@@ -130,10 +142,10 @@ def _has_overtaken(ssn: Session, victim: Task, waiting: Task) -> bool:
 
 
 def _waiting_since(ssn: Session, queue: Queue, task: Task) -> float:
-    """Return the time since which the queue's reclaims have been deferred.
+    """Return the unix time since which the queue's reclaims have been deferred.
 
-    The queue remembers the first pod whose reclaim was deferred. Once that pod is bound or gone, `task` is remembered
-    instead, and the time restarts.
+    The time counts from the first deferral, for as long as the pod of that deferral is pending. Once that pod is bound
+    or gone, the time starts again with `task`.
     """
     uid, since = queue.first_deferred
     first = ssn.cluster_state.tasks.get(uid)

@@ -16,13 +16,14 @@ BATCH: Final = 64
 
 
 class EvictionCommitter:
-    """Commits or undoes what one action did for each job. Call `close` when the action ends.
+    """Commits or undoes the evictions that one action has planned for each job. Call `close` when the action ends.
 
-    - `batches`: collect the evictions of several jobs in a batch, and spare the unnecessary victims of the whole batch.
-      A large victim of a later job may free enough for the earlier jobs too.
+    - `reprieves`: whether to spare the victims that turn out to be unnecessary.
+    - `batches`: whether to commit the evictions of several jobs together. More victims can then be spared, because a
+      large victim of a later job may free enough for the earlier jobs too.
     - `has_failed`: whether a batch had to be undone.
-    - `nominates_all`: also nominate the pods of jobs that evict nothing. Set this after ending the holds of other jobs.
-      Otherwise those other jobs would get the resources again in the next session.
+    - `nominates_all`: whether to nominate pods even if their job evicts nothing. Set this after ending the holds of
+      other jobs, which would otherwise get the resources again in the next session.
     """
 
     def __init__(self, ssn: Session, action: str, *, reprieves: bool, batches: bool = False) -> None:
@@ -35,13 +36,14 @@ class EvictionCommitter:
         self._reprieves = reprieves
 
     def settle(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
-        """Keep the statement if the job can start with its pipelined tasks, and otherwise undo the statement.
+        """Keep a job's statement if the job can start with its pipelined tasks, and otherwise undo it. Return whether
+        it is kept.
 
-        Return whether the statement is kept.
+        `is_reprieved` says that unnecessary victims have already been spared.
 
-        A job that needs no eviction is left for `allocate` to place. Such a job holds its nodes only until the action
-        ends, so that no other job counts on these nodes. But if a batch is open, the job joins the batch, because the
-        job may depend on the batch's victims.
+        A statement without evictions is normally not committed, because `allocate` will place the job. It stays in
+        effect until the action ends, so that no other job counts on the same nodes. But if uncommitted evictions for
+        other jobs exist, the job may depend on them, and is committed with them.
         """
         ssn = self._ssn
         if not statement or not ssn.job_pipelined(job):
@@ -92,10 +94,10 @@ class EvictionCommitter:
                 self.commit(statement, job, nominates=True)
 
     def commit(self, statement: Statement, job: Job, *, nominates: bool = False) -> None:
-        """Commit a job's statement.
+        """Commit a job's evictions, and nominate its pipelined tasks to their nodes.
 
-        If the statement evicts, every pipelined task is nominated, even a task whose node was free. If the job lost
-        that free node, the job would not start, and the evictions would be wasted.
+        Even a task whose node was already free is nominated. If the job lost that node, it would not start, and the
+        evictions would be wasted. If the statement evicts nothing, tasks are nominated only with `nominates`.
         """
         ssn, action = self._ssn, self._action
         if (nominates or statement.has_evictions) and ssn.eviction_policy.keeps_nominations:
@@ -118,9 +120,10 @@ class EvictionCommitter:
 
 
 def _evicting_in_turn(batch: list[tuple[Job, Statement]]) -> set[Job]:
-    """Return the jobs of a batch whose own queue lost pods to an earlier job of that batch.
+    """Return the jobs of a batch whose own queue has lost pods to an earlier job of that batch.
 
-    If those victims are spared, the queue may exceed its share, so these jobs must be checked again.
+    Such a job may have been allowed to reclaim only because of that loss. If the earlier job's victims are spared, the
+    share of its queue must be checked again.
     """
     jobs: set[Job] = set()
     losers: set[str] = set()

@@ -1,8 +1,9 @@
-"""The cost of victims. All eviction actions compare their plans by this cost.
+"""The cost of evicting a set of victims. All eviction actions compare their plans by this cost.
 
 The highest priority among the victims counts first, and the lost work second. Each action breaks ties in its own way. A
-pod's *work* is its dominant share of the cluster, times the minutes since its start or last checkpoint. A gang that
-breaks loses the work of all its pods.
+pod's *work* is its size, times the minutes since its start or last checkpoint. Its size is its dominant share: the
+largest fraction that it requests of any of the cluster's resources. A gang that falls below its minimum loses the work
+of all its pods.
 """
 
 from math import inf
@@ -49,27 +50,34 @@ def victim_priority(task: Task) -> float:
 
 
 def work_of(ssn: Session, victims: Iterable[Task]) -> float:
-    """Return the work that is lost with these pods. Compare it only after `rounded`."""
+    """Return the work that evicting these pods destroys: their dominant shares times the minutes since they started or
+    last saved a checkpoint.
+
+    Pass the result through `rounded` before comparing it.
+    """
     share, since = Pricing(ssn).of(victims)
     return share * minutes_since(ssn, since)
 
 
 def minutes_since(ssn: Session, minute: float) -> float:
-    """Return the minutes from a minute of unix time until now; 0 if that minute is in the future."""
+    """Return how many minutes have passed since `minute`, a unix time in minutes; 0 if that is in the future."""
     return max(0.0, ssn.now // MINUTE_S - minute)
 
 
 def rounded(work: float) -> float:
-    """Drop the last digits, so that equal amounts of work are equal in whatever order they were added up."""
+    """Round an amount of work to single precision, so that the order in which it was summed cannot
+    affect comparisons.
+    """
     return float(np.float32(work))
 
 
 class PricedUnit:
-    """Pods of one node that can only be evicted together.
+    """Victims on one node that can only be evicted together, such as the pods of a gang at its minimum, or a single
+    pod.
 
     - `amounts`: the resources that the eviction frees on this node.
-    - `share`, `since`: the size and the start time that `Pricing.of` returns. Both cover every pod that is lost with
-      this unit.
+    - `share`, `since`: the two factors of the lost work (see `Pricing.of`). They also cover the pods on other nodes
+      that are lost with these.
     """
 
     def __init__(self, tasks: list[Task], amounts: Amounts, share: float, since: float) -> None:
@@ -80,7 +88,7 @@ class PricedUnit:
 
 
 class Pricing:
-    """Computes what victims lose. An instance is valid while no pod is evicted."""
+    """Computes how much work the eviction of pods would destroy. An instance is valid until a pod is evicted."""
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -88,11 +96,11 @@ class Pricing:
         self._gangs: dict[str, tuple[float, float]] = {}
 
     def of(self, victims: Iterable[Task]) -> tuple[float, float]:
-        """Return the two factors of the work that these victims lose: their size and their start.
+        """Return (size, start) of these victims. The work that they lose is the size times the minutes since the start.
 
-        The size is the sum of the dominant shares of the victims that have started. The start is the mean minute of
-        their start or last checkpoint, weighted by share. A Spark driver's executors are included, because they end
-        with it.
+        The size is the sum of the dominant shares of the victims that have started. The start is the time of their
+        start or last checkpoint, in unix minutes, averaged with the shares as weights. A Spark driver's executors are
+        included, because they end with it.
         """
         lost = list(victims)
         lost += [other for task in lost if _is_driver(task) for other in gangs.others(task)]
@@ -105,7 +113,10 @@ class Pricing:
         return (shares, now - minutes / shares) if shares else (0.0, inf)
 
     def units(self, victims: Iterable[Task]) -> list[PricedUnit]:
-        """Group the victims of one node into units, each of which can be evicted without the others."""
+        """Divide the victims on one node into the smallest groups that can be evicted on their own, each with its cost.
+
+        The pods of a gang that cannot spare a pod form one group. Every other pod is a group by itself.
+        """
         units: list[PricedUnit] = []
         of_gangs: dict[str, list[Task]] = {}
         for task in victims:
@@ -140,8 +151,12 @@ def priorities_of(task: Task) -> tuple[float, int]:
 
 
 def cheapest_on(ssn: Session, node: Node, request: Request, victims: Iterable[Task]) -> tuple[Loss, list[Task]] | None:
-    """Return the cost and a cheap set of victims that make a request fit a node, comparing resource amounts only.
-    Return None if the node already has enough free resources, or if evicting all victims would not free enough."""
+    """Pick a cheap set of `victims` whose eviction lets a request fit a node, and return (their cost, the chosen
+    victims).
+
+    Only resource amounts are compared, and no filter runs. Return None if the node already has enough free resources,
+    or if evicting all victims would not free enough.
+    """
     future = ssn.node_table.cells.future
     short = minus(dict(request.items), {column: future[column][node.row] for column, _ in request.items})
     units = Pricing(ssn).units(victims) if short else []

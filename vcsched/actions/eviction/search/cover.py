@@ -1,4 +1,7 @@
-"""Picks a cheap set of victims to free missing resources. An *offer* is one victim's cost and the amounts it frees."""
+"""Picks a cheap set of victims that together free the resources that a node lacks.
+
+Each possible victim is given as an *offer*: a pair of its eviction cost and the amounts that it frees.
+"""
 
 from math import inf
 
@@ -8,11 +11,14 @@ Amounts = dict[int, float]  # by resource column
 
 
 def cheapest_cover(offers: list[tuple[float, Amounts]], short: Amounts) -> list[int]:
-    """Return the indexes of a cheap set of offers that together free the amounts in `short`, or [] if no set does.
+    """Choose a cheap set of victims that together free the amounts in `short`. Return their indexes, or [] if no set
+    does.
 
-    The search is greedy. Each step takes the offer with the lowest ratio of cost to `covered` shortfall. Before each
-    step, every offer that would free all the remaining shortfall is tried as the final offer. The cheapest complete set
-    wins.
+    `offers` has a pair for each possible victim: its eviction cost, and the amounts that it frees.
+
+    The search is greedy, so it may miss the cheapest set. Each step takes the victim with the lowest cost for the part
+    of the missing amounts that it frees. Before each step, it also notes each set that a single further victim would
+    complete. The cheapest of these sets wins.
     """
     taken: list[int] = []
     best: tuple[float, list[int]] = inf, []
@@ -32,7 +38,10 @@ def cheapest_cover(offers: list[tuple[float, Amounts]], short: Amounts) -> list[
 
 
 def _without_needless(offers: list[tuple[float, Amounts]], taken: list[int], short: Amounts) -> list[int]:
-    """Drop each offer in `taken` that is not needed to cover the shortfall. Expensive offers are dropped first."""
+    """Return the victims in `taken` (indexes into `offers`) without those that are not needed to free `short`.
+
+    The most expensive victims are dropped first.
+    """
     for spared in sorted(taken[:-1], key=lambda i: -offers[i][0]):
         rest, others = short, [i for i in taken if i != spared]
         for i in others:
@@ -43,11 +52,17 @@ def _without_needless(offers: list[tuple[float, Amounts]], taken: list[int], sho
 
 
 def covered(amounts: Amounts, short: Amounts) -> float:
-    """Return the fraction of each missing resource that `amounts` frees, summed: 2 of 4 CPUs and 1 of 1 GPU is 1.5."""
+    """Return how much freeing `amounts` helps with the missing amounts in `short`: the sum of the fraction freed of
+    each resource.
+
+    For example, freeing 2 of 4 missing CPUs and 1 of 1 missing GPU gives 1.5.
+    """
     return sum([min(1.0, amounts.get(column, 0.0) / amount) for column, amount in short.items()])
 
 
 def minus(short: Amounts, amounts: Amounts) -> Amounts:
-    """Return what is still short after some amounts are freed."""
+    """Return which of the missing amounts in `short` are still missing after `amounts` are freed. Covered resources are
+    left out.
+    """
     left = {column: amount - amounts.get(column, 0.0) for column, amount in short.items()}
     return {column: amount for column, amount in left.items() if amount > EPSILON}

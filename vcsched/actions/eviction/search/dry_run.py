@@ -1,4 +1,4 @@
-"""The dry run: evict one victim after the other until a task fits, then reprieve the unnecessary ones (spec 04 §6.5).
+"""The dry run on one node: evict victims one by one until a task fits, then spare the unnecessary ones (spec 04 §6.5).
 
 The evictions are made in the cluster state itself, under a statement that can be undone, so every filter sees the node
 as it would be. Pods that are already terminating count as gone, so that no further pod is evicted for their resources.
@@ -22,9 +22,10 @@ if TYPE_CHECKING:
 
 
 class Eviction:
-    """The result of a successful dry run: the task's node and the victims.
+    """The result of a successful dry run: the node on which the pending task fits, and the victims to evict for it.
 
-    If there is a single victim, `kind` is its kind as in `index.Victim`.
+    `units` groups the victims: each group is a single pod, or a gang that is evicted as a whole. If there is a single
+    victim, `kind` is its class in the victim index (see `index.Victim`).
     """
 
     def __init__(self, node: Node, units: list[Unit]) -> None:
@@ -36,7 +37,10 @@ class Eviction:
         self.kind = 0
 
     def apply(self, ctx: PreemptionContext, parent: Statement) -> bool:
-        """Redo the evictions and pipeline the task, under `parent`. Return False if the task cannot be pipelined."""
+        """Make these evictions again, pipeline the pending task on the node, and add the operations to `parent`.
+
+        Return False, and change nothing, if the task cannot be pipelined.
+        """
         statement = ctx.ssn.statement()
         for unit in self.units:
             for victim in unit:
@@ -51,11 +55,13 @@ class Eviction:
 def evict_on_node(
     ctx: PreemptionContext, node: Node, allowed: Sequence[Task], trial: Statement, limit: Iterable[Task] | None = None
 ) -> Eviction | None:
-    """Evict `allowed` pods of a node until the task fits, and pipeline the task. On failure, roll back `trial`.
+    """Evict `allowed` pods of a node until the pending task of `ctx` fits, and pipeline the task there.
 
-    Pass `limit` if the task's queue is at a limit. `limit` has the pods, on any node, that count against the queue's
-    limit. These pods are evicted only if the victims on `node` do not bring the queue under the limit. Finally, the
-    unnecessary victims of both groups are spared.
+    The operations are added to `trial`. On failure, `trial` is rolled back, and the result is None.
+
+    If the task's queue is at a limit, pass as `limit` the pods on any node that count against that limit. They are
+    evicted only if the victims on `node` do not bring the queue under the limit. Victims that turn out to be
+    unnecessary are spared.
     """
     ssn, ask = ctx.ssn, ctx.ask
     assert ask.queue is not None
@@ -79,9 +85,10 @@ def _takes(ctx: PreemptionContext, node: Node) -> bool:
 def evict_within_limit(
     ctx: PreemptionContext, statement: Statement, victims: Iterable[Task], before: Sequence[Unit] = ()
 ) -> list[Unit] | None:
-    """Evict from `victims`, in order, until the task fits its queue's limits.
+    """Evict from `victims`, in order, until the pending task of `ctx` fits its queue's limits.
 
-    Return the evicted units, or None if evicting all victims is not enough.
+    Return all evicted pods, grouped as by `evict_until`, or None if evicting all victims is not enough. `before` has
+    the groups that were already evicted for this task.
     """
     assert ctx.ask.queue is not None
     is_within = partial(may_hold, ctx.ssn, ctx.ask.queue, ctx.ask.task)
@@ -95,7 +102,11 @@ def _allowed_in_batches(ctx: PreemptionContext, victims: Iterable[Task]) -> Iter
 
 
 def _with_cheaper_gangs(ctx: PreemptionContext, victims: list[Task]) -> Iterator[Task]:
-    """Yield the victims in eviction order, but put a whole gang before a single pod whose eviction costs more."""
+    """Yield the victims in eviction order, except that a gang moves ahead of a single pod if evicting the whole gang
+    costs less.
+
+    One pod of the gang is yielded in its place.
+    """
     ssn = ctx.ssn
     needed = {task.job: task for task in reversed(victims) if ssn.eviction_policy.whole_gangs and gangs.breaks(task)}
     losses = {task: loss_of(ssn, [task, *gangs.others(task)]) for task in needed.values()}
@@ -109,13 +120,11 @@ def _with_cheaper_gangs(ctx: PreemptionContext, victims: list[Task]) -> Iterator
 def evict_until(
     ctx: PreemptionContext, statement: Statement, order: Iterator[Task], enough: Test, before: Sequence[Unit] = ()
 ) -> list[Unit] | None:
-    """Evict victims from `order` until `enough()` is true.
+    """Evict victims from `order` until `enough()` is true. Nothing is evicted if it is true from the start.
 
-    Return the victims grouped into units, or None if evicting all victims is not enough. A *unit* is a list of pods
-    that are evicted together. A gang that is evicted as a whole is one unit. That unit also takes in the gang's earlier
-    victims, from this call or from `before`.
-
-    `enough()` is tested first, so nothing is evicted for a task that fits already.
+    Return the victims in groups, or None if evicting all victims is not enough. A group is a single pod, or all evicted
+    pods of a gang that falls below its minimum. `before` has the groups that were already evicted for the same task,
+    and is part of the result.
     """
     units = list(before)
     while not enough():
@@ -137,9 +146,11 @@ def evict_until(
 
 
 def reprieve(ctx: PreemptionContext, statement: Statement, units: list[Unit], enough: Test) -> list[Unit]:
-    """Undo the eviction of every unit that is not needed, latest first, and return the units that stay evicted.
+    """Undo the evictions that are not needed to keep `enough()` true, and return the groups of victims that stay
+    evicted.
 
-    The unit that was evicted last is not tested, because `enough()` was false without it.
+    Each group in `units` is spared as a whole or not at all, the latest first. The last group always stays evicted,
+    because `enough()` was false before its eviction.
     """
     kept = units[-1:]
     for unit in reversed(units[:-1]):

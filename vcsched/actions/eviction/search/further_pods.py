@@ -15,16 +15,20 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 PODS_PER_TURN: Final = 64
-"""The most pods above its minimum for which a job evicts in one turn.
+"""The most pods above its minimum for which a job evicts before the next job is tried.
 
-Their victims are reprieved together, which can take quadratic time.
+The victims of all these pods are checked together for unnecessary evictions, which can take quadratic time.
 """
 
 _SORTED_PER_STEP: Final = 4  # pods, for a step of `framework.search_budget`
 
 
 def may_grow(ssn: Session, job: Job) -> bool:
-    """Return whether a job has pods to place, and no plugin but `gang` objects to evictions for it."""
+    """Return whether pods may be evicted for a job's pending pods above its minimum.
+
+    Every plugin except `gang` must consider the job starving. `gang` is ignored, because it says no for any job that
+    has its minimum.
+    """
     voters = ssn.job_starving.registered
     return bool(job.placeable and voters) and all(each.function(job) for each in voters if each.plugin != "gang")
 
@@ -46,7 +50,11 @@ class FurtherPods:
         ssn.search_budget.other_steps += len(self._tasks) // _SORTED_PER_STEP
 
     def candidates(self) -> list[Task]:
-        """Return the next pod, or all of them if the gang placer has to choose a segment or sub-group."""
+        """Return the pending pods to evict for next.
+
+        That is a single pod, unless the job has sub-groups or a topology. Then it is all pods, among which the gang
+        placer chooses.
+        """
         if self._has_parts:
             return [task for task in self._tasks if task.status == PENDING]
         while self._tasks and self._tasks[0].status != PENDING:

@@ -1,8 +1,8 @@
-"""Ends the holds of jobs that are not running, before `reclaim` evicts running jobs.
+"""Lets `reclaim` take nodes that are merely held for other jobs, before it evicts running pods.
 
-`allocate` holds nodes for jobs that wait for terminating pods or for replacement pods. A hold counts against its
-queue's share, and ending it loses no work. Borrowing jobs lose their holds, and so do jobs that crashed on the nodes
-that were freed for them.
+`allocate` holds nodes for jobs that wait for terminating pods or for replacement pods. Such a hold counts against its
+queue's share, but ending it destroys no work. Two kinds of job can lose their holds: jobs that borrow, and jobs that
+have crashed on the nodes that were freed for them.
 """
 
 from typing import TYPE_CHECKING
@@ -34,11 +34,10 @@ class IdleHolds:
         self._holds: dict[Job, list[Op]] | None = None
 
     def give_way(self, job: Job, statement: Statement) -> bool:
-        """Try to end the holds of other jobs instead of making the evictions that `job` has planned.
+        """Try to end the holds of other jobs, in place of the evictions that `job` has planned in `statement`.
 
-        The evictions are undone, and holds are ended for about as many pods as there were victims. Return True if a
-        hold was ended, so that `job` must plan again. Planning again cannot loop for ever, because fewer holds are left
-        each time.
+        Holds are ended for about as many pods as the statement has victims. If any hold was ended, the statement is
+        undone, and the result is True: the caller must plan again. Otherwise the result is False.
         """
         ssn = self._ssn
         if self._holds is None:
@@ -70,9 +69,11 @@ class IdleHolds:
 
 
 def _idle_holds(journal: list[Op]) -> dict[Job, list[Op]]:
-    """Return the holds that may be ended, by job.
+    """Return the holds that `reclaim` may end: by job, the tentative placements in `journal` that will not be bound in
+    this session.
 
-    A hold is left out if it completes a running gang, follows an eviction, or is protected.
+    A job is left out if the held pods complete its running gang, if other pods were evicted for them, or if they are
+    protected from eviction.
     """
     holds: dict[Job, list[Op]] = {}
     for op in journal:
@@ -82,9 +83,9 @@ def _idle_holds(journal: list[Op]) -> dict[Job, list[Op]]:
 
 
 def _is_idle(job: Job, ops: list[Op]) -> bool:
-    """Return whether the nodes held for a job may be taken away.
+    """Return whether the nodes held for a job may be taken away. `ops` are the tentative placements that hold them.
 
-    Its queue must be reclaimable, and the held pods must not be needed to complete a running gang.
+    The job's queue must be reclaimable, and the held pods must not be needed to complete a running gang.
     """
     running = readiness.holding(job.counts) + readiness.waiting(job.counts) - len(ops)
     return job.queue is not None and job.queue.reclaimable and not 0 < running < job.min_available

@@ -1,9 +1,10 @@
 """The victim index: what the possible victims on each node hold, and a lower bound on the cost of evicting there.
 
-A dry run on a node costs about a thousand times as much as reading a column. The index therefore rules out the nodes
-where evictions cannot help, and orders the others by a lower bound on their cost. It knows resource requests only. A
-node that lacks something else, such as a host port or a volume attachment, passes as soon as it has one victim, and the
-filters decide in the dry run.
+A dry run on a node costs about a thousand times as much as reading the index. So the index is used to rule out the
+nodes where evictions cannot help, and to try the cheapest of the other nodes first.
+
+The index knows only resource requests. If a pod needs something else, such as a host port or a volume attachment, the
+index lets through every node that has a victim, and the filters decide in the dry run.
 """
 
 from bisect import bisect_right
@@ -34,16 +35,25 @@ if TYPE_CHECKING:
     from vcsched.search.rules import Ask
 
 PRIORITY_STEPS = 8
-"""The most priorities that the index tells apart. Beyond that, adjacent priorities are merged into the lowest."""
+"""The most job priorities that the victim index tells apart.
+
+If the cluster has more, adjacent priorities form a range, and each counts as the lowest of its range.
+"""
 
 FEW = 8
-"""Up to this many outdated rows are read at once, needed or not. More are read in growing batches."""
+"""Up to this many outdated nodes are indexed again at once, even if a search may not need them all.
+
+If more are outdated, they are indexed in batches of growing size.
+"""
 
 LOGGED = 10_000
 """How many entries of `VictimIndex.log` are kept."""
 
 type Victim = tuple[Task, int]
-"""A pod that could be evicted, and its kind. Pods of a lower kind are evicted first."""
+"""A pod that could be evicted, and its kind: a small number by which an action ranks its victims.
+
+Pods of a lower kind are evicted first. `preempt` has only kind 0, and `over_share` defines the kinds of `reclaim`.
+"""
 
 type _Groups = dict[tuple[int, float, Request, int], int]  # (kind, priority, request, size of its broken gang) -> pods
 _ALL, _SPARED, _LARGEST = range(3)
@@ -52,18 +62,18 @@ _ALL, _SPARED, _LARGEST = range(3)
 class VictimIndex:
     """Cache of the resources that the possible victims hold on each node. A subclass says which pods are victims.
 
-    The key is a node's row and a *level*. A level combines a kind of victim with a step of priority. The value has
-    three amounts for the victims up to that level:
+    Victims are ranked in *levels*: first by their kind (see `Victim`), and within a kind by their priority. For each
+    node and level, the index has three amounts, which cover the victims of that level and all lower ones:
 
     - what all these victims hold;
-    - what the spare victims hold, which are the pods whose eviction breaks no gang;
-    - what the largest spare victim holds.
+    - what those hold whose eviction breaks no gang;
+    - the most that a single one holds whose eviction breaks no gang.
 
-    A row becomes outdated when the node's pods change (see the node's row log), or when the subclass calls
-    `invalidate`. An outdated row is recomputed only when it could change an answer. So nodes that no task wants cost
-    nothing.
+    A node's entry becomes outdated when its pods change, or when the subclass calls `invalidate`. It is recomputed only
+    when it could change an answer, so nodes that no task wants cost nothing.
 
-    `log` lists the rows where a failed search may succeed now. A dry run that was undone adds nothing to `log`.
+    `log` lists the nodes that have changed so that a failed search might succeed there now. A dry run that was undone
+    adds nothing to `log`.
     """
 
     def __init__(self, ssn: Session, kinds: int) -> None:
@@ -91,32 +101,44 @@ class VictimIndex:
         raise NotImplementedError
 
     def covered(self, rows: Collection[int]) -> Collection[int]:
-        """Return the rows among `rows` whose nodes can have victims of this index."""
+        """Return those of the node `rows` that this index needs to track. A subclass may leave out nodes that have no
+        victims.
+        """
         return rows
 
     def changed_since(self, position: int) -> list[int] | None:
-        """Return the rows in `log` after a position; None if that is no longer known."""
+        """Return the nodes on which a failed search may succeed now, or None if any node may have changed.
+
+        `position` is what the method `position` returned when the search failed.
+        """
         return self.log.since(position, LOGGED)
 
     def position(self) -> int:
-        """Return the end of `log`."""
+        """Return the current end of `log`, to pass to `changed_since` later."""
         return self.log.position
 
     def version(self) -> Hashable:
-        """Return a value that changes when more pods may be evicted on all nodes at once, which `log` does not
-        record.
+        """Return a value that changes when more pods may have become victims on any node, for example because shares
+        have changed.
+
+        `log` does not record such changes.
         """
         return None
 
     # ------------------------------------------------------------------ upkeep
 
     def invalidate(self, rows: Collection[int]) -> None:
-        """Mark rows as outdated after a lasting change of their victims, so that failed searches are retried there."""
+        """Mark the entries of these nodes as outdated, and have failed searches retried there.
+
+        Call this when the nodes' possible victims have really changed, and not for a dry run.
+        """
         self._mark(rows)
         self.log.rows.extend(rows)
 
     def follow_nodes(self) -> None:
-        """Mark the rows whose pods have changed since the last call. Call it before asking the index."""
+        """Mark as outdated the entries of the nodes whose pods have changed since the last call. Call this before using
+        the index.
+        """
         room, freed, n = self._state.room_log, self._state.freed_log, self._state.nodes.n
         if self._room_at != room.position:
             moved = room.since(self._room_at, n)
@@ -131,7 +153,7 @@ class VictimIndex:
             self._lay_out()
 
     def read_all(self) -> None:
-        """Read all outdated rows now."""
+        """Recompute the entries of all outdated nodes now."""
         self.follow_nodes()
         if self._outdated.any():
             self._read(self._outdated.nonzero()[0].tolist())
@@ -156,7 +178,9 @@ class VictimIndex:
             self._write(changed)
 
     def _regroup(self, row: int, victims: list[Victim]) -> bool:
-        """Group the victims of a row, and return whether the groups have changed."""
+        """Count a node's `victims` by kind, priority, request and gang size. Store the counts, and return whether they
+        have changed.
+        """
         groups: _Groups = {}
         sizes = self._gang_sizes
         for task, kind in victims:
@@ -177,8 +201,8 @@ class VictimIndex:
     def gang_size(self, task: Task) -> int:
         """Return how many pods are lost if evicting this pod breaks its gang. Return 0 if the gang can spare the pod.
 
-        Under `singlePodVictims`, the rest of a broken gang is not evicted. The result is then 2, so that this pod still
-        sorts after the pods that their gangs can spare.
+        With the switch `singlePodVictims`, a gang's other pods are not evicted with the victim. The result for a pod
+        that breaks its gang is then always 2, so that it still sorts after the pods that their gangs can spare.
         """
         if not gangs.breaks(task):
             return 0
@@ -232,14 +256,18 @@ class VictimIndex:
         return not any(self._groups.values())
 
     def could_fit(self, ssn: Session, ask: Ask, kinds: int) -> bool:
-        """Return whether the task could fit some node after evicting the victims whose kind is below `kinds`."""
+        """Return whether the task could fit some node after evictions.
+
+        Only victims whose kind (see `Victim`) is below `kinds` count.
+        """
         return len(self.possible_rows(ssn, ask, kinds)) > 0
 
     def possible_rows(self, ssn: Session, ask: Ask, kinds: int) -> IntArray:
-        """Return the node rows that the task could fit after evicting the victims whose kind is below `kinds`.
+        """Return the nodes that the task might fit after evictions. Only victims whose kind (see `Victim`) is below
+        `kinds` count.
 
-        Once one such row is found, outdated rows are included without being read. The result is cached by shape until a
-        row of the index or the cluster state changes.
+        If the result is not empty, it may also have outdated nodes that were not checked. It is cached by shape, until
+        the index or the cluster state changes.
         """
         if self._fits_at != self._state.changes or not self._state.uses_caches:
             self._fits_at = self._state.changes
@@ -259,21 +287,24 @@ class VictimIndex:
         return fits
 
     def rows_that_could_fit(self, request: Request, kinds: int) -> IntArray:
-        """Return the rows where the request would fit after evicting all victims whose kind is below `kinds`.
+        """Return the nodes that have victims, and on which the request would fit if all of these were evicted.
 
-        Call `read_all` first.
+        Only victims whose kind (see `Victim`) is below `kinds` count. Call `read_all` first.
         """
         return self._rows[self._with_enough(request, kinds)]
 
     def rows_with_victims(self, kinds: int) -> IntArray:
-        """Return the rows that have a victim whose kind is below `kinds`. Call `read_all` first."""
+        """Return the nodes that have a victim whose kind (see `Victim`) is below `kinds`. Call `read_all` first."""
         if not len(self._rows):
             return self._rows
         return self._rows[self._sums[_ALL, kinds * len(self._steps) - 1, PODS, : len(self._rows)] > 0]
 
     def free_by_level(self, kinds: int) -> list[FloatArray]:
-        """Return one array (resource by node row) for each level whose kind is below `kinds`: what would be free after
-        evicting all victims up to that level. Call `read_all` first."""
+        """Return, for each level of victims, what would be free if all victims up to that level were evicted.
+
+        Each array has the amounts by resource and node row. Only victims whose kind is below `kinds` count. Call
+        `read_all` first.
+        """
         future = self._state.nodes.future[: self._sums.shape[2], : self._state.nodes.n]
         free: list[FloatArray] = []
         for held in self._sums[_ALL, : kinds * len(self._steps), :, : len(self._rows)]:
@@ -289,15 +320,18 @@ class VictimIndex:
         return np.where(np.isinf(sizes), 0.0, sizes)
 
     def least_work(self, ssn: Session, rows: IntArray, request: Request) -> FloatArray:
-        """Return, for each row, a lower bound on the work lost to fit the request.
+        """Return, for each of these nodes, a lower bound on the work that evictions destroy to make the request fit
+        there.
 
-        The rows must have victims. Call `read_all` first.
+        Each node must have victims. Call `read_all` first.
         """
         places = np.array([self._places[row] for row in rows.tolist()], dtype=np.int64)
         return Bounds(self, places, request, self._sums.shape[1]).work(ssn)
 
     def priority(self, level: int) -> float:
-        """Return the lowest priority of a level; infinity beyond the last."""
+        """Return the lowest job priority that the victims of a level can have, or infinity if there is
+        no such level.
+        """
         return self._steps[level % len(self._steps)] if level < self._sums.shape[1] else inf
 
     def cheapest_first(
@@ -308,14 +342,14 @@ class VictimIndex:
         lower_bound: Callable[[Bounds], list[FloatArray]],
         scores: Callable[[], FloatArray],
     ) -> Iterator[Candidate]:
-        """Yield the nodes among `rows` where evictions could make the request fit.
+        """Yield the nodes among `rows` where evicting victims of a kind below `kinds` could make the request fit.
 
-        The cheapest node comes first, and the best score breaks ties. The caller must undo its dry run before asking
-        for the next node.
+        The node with the lowest bound on the eviction cost comes first, and the best score breaks ties. The caller must
+        undo its dry run before asking for the next node.
 
-        - `lower_bound`: returns the sort key of the nodes, as one array per key field. The first two fields are the
-          victims' priority and the lost work.
-        - `scores`: returns the score of every row. It is called only if there is a candidate node.
+        - `lower_bound`: returns that bound for some nodes, as one array for each field of the cost. The first two
+          fields are the victims' priority and the lost work.
+        - `scores`: returns the score of every node. It is called only if there is a candidate node.
         """
         left, batch = self._mask(rows), 1
         score: FloatArray | None = None
@@ -384,7 +418,12 @@ class VictimIndex:
 
 
 class Candidate:
-    """A node where evictions could make a task fit, with a lower bound on their cost, its score and its victims."""
+    """A node where evictions could make a pending task fit.
+
+    - `bound`: a lower bound on the cost of these evictions.
+    - `score`: the node's score for the task.
+    - `victims`: the node's possible victims.
+    """
 
     def __init__(self, node: Node, bound: tuple[float, ...], score: float, victims: list[Victim]) -> None:
         self.node = node
@@ -394,10 +433,11 @@ class Candidate:
 
 
 class Bounds:
-    """Lower bounds on the evictions that one request needs on some nodes, as arrays with one value per node.
+    """Lower bounds on the evictions that would make one request fit each of some nodes, as arrays with one value per
+    node.
 
-    Only victims of the first `levels` levels of the victim index count. An action builds the lower bound of its cost
-    from these arrays.
+    An action combines them into a lower bound on its eviction cost. The victim index ranks victims in levels, by kind
+    and then by priority. Only the victims of the first `levels` levels count here.
     """
 
     def __init__(self, index: VictimIndex, places: IntArray, request: Request, levels: int) -> None:
@@ -407,7 +447,7 @@ class Bounds:
         self._take(places)
 
     def keep(self, chosen: BoolArray) -> None:
-        """Drop the nodes that are not chosen."""
+        """Restrict all arrays to the nodes in the mask `chosen`."""
         self._take(self._places[chosen])
 
     def _take(self, places: IntArray) -> None:
@@ -442,21 +482,24 @@ class Bounds:
         return self._index._work.least(ssn, self.rows, self._shortfalls, self._index.victims_on)
 
     def level_of_one(self) -> IntArray:
-        """Return, for each node, the first level at which one pod may be enough without breaking a gang.
+        """Return, for each node, the lowest level of victims at which evicting a single pod may be enough, without
+        breaking a gang.
 
         The value is `levels` where no single pod is enough.
         """
         return self._first_level(_LARGEST)
 
     def level_of_several(self) -> IntArray:
-        """Return, for each node, the first level at which enough can be freed without breaking a gang.
+        """Return, for each node, the lowest level of victims up to which enough can be freed without breaking a gang.
 
         The value is `levels` where a gang has to be evicted.
         """
         return self._first_level(_SPARED)
 
     def pods(self, level: IntArray) -> FloatArray:
-        """Return, for each node, the fewest victims that are needed if none may be above that node's `level`."""
+        """Return, for each node, a lower bound on the number of victims needed, if only those up to its entry in
+        `level` are evicted.
+        """
         pods, level = np.ones(len(level)), np.minimum(level, self.levels - 1)
         for column, shortfall in self._shortfalls:
             largest = np.maximum(self._sums[_LARGEST, level, column, self._places], EPSILON)
@@ -464,7 +507,7 @@ class Bounds:
         return pods
 
     def priority(self, level: IntArray) -> FloatArray:
-        """Return the lowest priority of each level."""
+        """Return, for each entry of `level`, the lowest job priority that a victim of that level can have."""
         return self._steps[level % len(self._steps)]
 
     def kind(self, level: IntArray) -> IntArray:
@@ -479,7 +522,7 @@ class Bounds:
 
 
 class VictimJobChanges:
-    """Reads the job log to find the jobs whose pods must be indexed again."""
+    """Tells a victim index which jobs have changed, so that the nodes of their pods are indexed again."""
 
     def __init__(self) -> None:
         self._cursor: Cursor[Job] = Cursor()
@@ -492,10 +535,11 @@ class VictimJobChanges:
         return changed
 
     def meanwhile(self, ssn: Session) -> list[Job]:
-        """Return the jobs that have shrunk to their minimum, or have grown above their minimum, during this action.
+        """Return the jobs that have shrunk to their minimum, or have grown above it, since the action started or last
+        called this.
 
-        Any other eviction affects only the victim's node. So a job with thousands of pods is not indexed again after
-        each eviction.
+        That changes whether evicting a pod breaks the gang, so all nodes of such a job must be indexed again. Any other
+        eviction affects only the victim's own node.
         """
         changed = []
         for job in self._cursor.take(ssn.cluster_state.job_log) or ():
@@ -521,10 +565,13 @@ def _is_before(rows: IntArray, other: int, scores: FloatArray) -> BoolArray:
 
 
 def _in_order(rows: IntArray, keys: list[FloatArray], scores: FloatArray) -> Iterator[tuple[int, tuple[float, ...]]]:
-    """Yield the rows with their keys: by key, then by descending score, then by row. Usually only the first is used,
-    so it is found without sorting."""
+    """Yield (row, key) for each node: by ascending key, then by descending score, then by row.
+
+    `keys` has one array for each field of the key.
+    """
     if not len(rows):
         return
+    # Usually only the first node is used, so it is found without sorting.
     columns = [*keys, -scores[rows], rows]
     first = np.arange(len(rows))
     for column in columns:

@@ -1,8 +1,8 @@
-"""The pending jobs that may evict, by queue and in equivalence classes.
+"""Finds the pending jobs that may evict, and groups those that the scheduler treats alike into equivalence classes.
 
-In a full cluster thousands of jobs are pending, and evictions can help few of them. An action therefore judges one job
-of each class. It neither sorts nor tries the members of a class until the victim index shows that evictions could help
-them.
+In a full cluster thousands of jobs are pending, and evictions can help few of them. An action therefore judges only one
+job of each class. The other jobs of a class are sorted and tried only once the victim index shows that evictions could
+help.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator
@@ -39,13 +39,14 @@ def _is_growing(ssn: Session, job: Job) -> bool:
 
 
 def _may_evict(ssn: Session, job: Job) -> bool:
-    """Return whether pods may be evicted for a job.
+    """Return whether pods may be evicted for a pending job now.
 
-    The answer is False in these cases:
+    The job must be allowed to get nodes (see `may_be_placed`). The answer is also False in these cases:
 
     - The job's replacement pods have not been created yet.
     - Another scheduler has just taken the resources that were freed for the job.
-    - The job waits for new nodes, and the cluster has no spare pod.
+    - The job waits for new nodes. It may then evict only spare pods, which exist to keep nodes warm, and there are
+      none.
     """
     state = ssn.cluster_state
     if (job.key not in state.placeable and job.key not in state.best_effort) or ssn.expects_pods(job):
@@ -73,11 +74,12 @@ def _waits(job: Job) -> bool:
 class Preemptors:
     """Cache of the pending jobs that may evict, kept across sessions.
 
-    The key is a queue. The value is the queue's equivalence classes that the action's `judge` function accepted.
+    The key is a queue. The value is the queue's jobs that `find` has accepted, in classes of jobs with equal
+    signatures.
 
-    - One queue is judged again when it appears in the queue log.
-    - All queues are judged again when `version` changes.
-    - A job's signature is computed on first use, and again when the job appears in the job log.
+    - One queue is judged again when it changes.
+    - All queues are judged again when the `version` that is passed to `find` changes.
+    - A job's signature is computed on first use, and again after the job has changed.
     """
 
     def __init__(self) -> None:
@@ -96,10 +98,11 @@ class Preemptors:
         judge: Callable[[Queue, Iterable[Job]], Iterable[Job]],
         version: Hashable = None,
     ) -> list[EquivalenceClass]:
-        """Return the equivalence classes of the pending jobs that may evict.
+        """Return the pending jobs that may evict, in classes of jobs with equal signatures.
 
-        `may_evict` returns False to rule out a whole queue. `judge` is given one job of each class of a queue, and
-        returns the eligible ones.
+        - `may_evict`: returns False to rule out a whole queue.
+        - `judge`: gets a queue and one job of each of its classes, and returns the jobs that may evict.
+        - `version`: must change whenever these functions may answer differently about an unchanged queue.
         """
         jobs, queues = self._jobs.take(ssn.cluster_state.job_log), self._queues.take(ssn.cluster_state.queue_log)
         if jobs is None or self._signature_version != signature_version(ssn):
@@ -145,11 +148,11 @@ class Preemptors:
 class PreemptorQueue:
     """The jobs of one queue for which an action tries to evict, in job order.
 
-    An equivalence class is left out while no eviction can help its jobs. Starving jobs come first. `members` lists the
-    starving jobs that have been queued so far.
+    Jobs are left out while `could_help` says that no eviction can help their pods. Starving jobs come first. `members`
+    lists the starving jobs that have been queued so far.
 
     A job that already has its minimum is included if `grows(job)` is true. Such jobs come after the starving jobs of
-    the same priority. They are tried one after another, again and again, for as long as they gain pods.
+    the same priority. Each is yielded again and again, for as long as it gains pods.
     """
 
     def __init__(self, ssn: Session, could_help: Callable[[Task], bool] | None, grows: Callable[[Job], bool]) -> None:
@@ -161,11 +164,11 @@ class PreemptorQueue:
         self.members: list[Job] = []
 
     def add(self, jobs: EquivalenceClass) -> None:
-        """Add an equivalence class of jobs.
+        """Add a class of jobs that have equal signatures.
 
-        Jobs that have only pending pods cannot change before the action reaches their queue. Such jobs are not examined
-        until the action gets there.
+        If the jobs have only pending pods, they are not examined until the iteration starts.
         """
+        # Evictions for other queues cannot change such jobs, so there is no need to look at them yet.
         if self._key is not None and jobs[0].is_all_pending():
             self._deferred.append(jobs)
             return
@@ -181,16 +184,16 @@ class PreemptorQueue:
             self._growing.push(job)
 
     def further_pods(self, job: Job) -> int:
-        """Return the number of pods above its minimum for which a job may evict in its current turn."""
+        """Return for how many pods above its minimum a job may evict now, before the next job of the queue is tried."""
         if not self._grows(job) or job.placeable <= job.missing_pods() or not may_grow(self._ssn, job):
             return 0
         return int(not self._ssn.job_starving(job)) if self._waiting or self._growing else PODS_PER_TURN
 
     def __iter__(self) -> Iterator[Job]:
-        """Yield the jobs in order.
+        """Yield the jobs for which to evict, in order.
 
-        After a job has been pipelined, the postponed equivalence classes are examined again. That job's victims may
-        have freed more than the job needs.
+        Whenever a job has got nodes, the jobs that no eviction could help so far are examined again, because that job's
+        victims may have freed more than it needs.
         """
         self._review()
         while self._waiting or self._growing:
@@ -252,9 +255,11 @@ def by_queue(
     could_help: Callable[[Task], bool] | None,
     grows: Callable[[Job], bool] = lambda _: False,
 ) -> dict[Queue, PreemptorQueue]:
-    """Group the equivalence classes by queue, leaving out queues in which no job may evict.
+    """Distribute classes of equal jobs over one `PreemptorQueue` for each queue. Queues in which no job may evict are
+    left out.
 
-    `could_help(task)` returns False if no eviction can help a task. If it is None, every job gets a turn.
+    `could_help(task)` returns False if no eviction can help a task. If it is None, every job is tried. `grows(job)`
+    says whether a job may also evict for pods above its minimum.
     """
     if not limits_go_by_amounts(ssn) or not ssn.cluster_state.uses_caches:
         could_help = None

@@ -1,5 +1,7 @@
-"""Volcano's victim searches (spec 04 §6, §7). An action picks one in place of `VictimSearch` when a compatibility
-switch asks for it. They try nodes in a fixed order and take the first that works, and they remember no failures.
+"""Volcano's victim searches (spec 04 §6, §7), which replace `VictimSearch` when a compatibility switch asks for that.
+
+Volcano tries nodes in a fixed order, takes the first on which evictions work, and remembers no failures. Each class
+says which switch selects which of Volcano's rules.
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence
@@ -53,7 +55,8 @@ class _Reference(VictimSearch):
     def make_room_for(self, job: Job, further: int = 0) -> None:
         """Try to evict for each pending task of the job.
 
-        No task is skipped, because even a failed search moves the node at which the next search begins.
+        Even a task that no eviction can help is tried. With node sampling, each search moves the node at which the next
+        one begins, so skipping a task would change later decisions.
         """
         if self.ssn.topology.layout(job) is not None:
             super().make_room_for(job)
@@ -155,7 +158,7 @@ class ReferencePreempt(_Reference):
         return node, allowed
 
     def _open_to_role(self, task: Task, rows: IntArray) -> IntArray:
-        """Return the rows without those that refused an earlier task of the same role."""
+        """Return `rows` without the nodes that have refused an earlier task of the same role as `task`."""
         assert self._errors is not None
         nodes = self.ssn.node_table
         examined = nodes.alive[: nodes.n] & ~closed_for_good(self.ssn, task)
@@ -166,7 +169,11 @@ class ReferencePreempt(_Reference):
     # ------------------------------------------------------------------ enableTopologyAwarePreemption (spec 04 §6.6)
 
     def _cheapest_of_sample(self, ctx: PreemptionContext, rows: IntArray, parent: Statement) -> bool:
-        """Find victims on a number of nodes from a random start, and take the cheapest."""
+        """Find victims on a sample of the nodes in `rows`, and apply the cheapest eviction to `parent`. Return whether
+        one was applied.
+
+        The sample is the first nodes on which a dry run succeeds, counted from a random node.
+        """
         argument, count = self._arguments.int, len(rows)
         wanted = max(
             count * argument("minCandidateNodesPercentage", 10) // 100, argument("minCandidateNodesAbsolute", 1)
@@ -189,11 +196,14 @@ class ReferencePreempt(_Reference):
     def _victims_in_sample(
         self, ctx: PreemptionContext, node: Node, allowed: Sequence[Task], trial: Statement
     ) -> list[Unit]:
-        """Return the victims that let the task fit one node of the sample.
+        """Evict `allowed` pods in the statement `trial` until the pending task fits the node. Return the victims, or []
+        on failure.
 
-        Under `evictUnchecked` this imitates Volcano's trial on a copy of the node. The victim order is fixed, and only
-        filters that can simulate are asked. If the queue is at its limit even without the victims, they are still
-        evicted.
+        With the switch `evictUnchecked`, this imitates Volcano, which simulates the evictions on a copy of the node:
+
+        - The order of the victims is fixed before the first is evicted.
+        - Only the filters that support such a simulation are asked.
+        - The victims are returned even if the task's queue is still at its limit without them.
         """
         ssn, ask = ctx.ssn, ctx.ask
         assert ask.queue is not None
@@ -237,10 +247,10 @@ class ReferencePreempt(_Reference):
 
 
 def _may_preempt_again(ssn: Session, ask: Ask) -> bool:
-    """Return whether a task that may already have a nominated node is allowed to preempt.
+    """Return whether a task may preempt, given that it may have a nominated node from an earlier preemption.
 
-    The answer is False while the task would fit its nominated node, or while the task's earlier victims are terminating
-    (spec 04 §6.4).
+    The answer is False while the task passes the filters on that node, or while its earlier victims there are still
+    terminating (spec 04 §6.4).
     """
     task = ask.task
     if not task.nominated:
@@ -263,10 +273,11 @@ def _may_preempt_again(ssn: Session, ask: Ask) -> bool:
 
 
 class ReferenceReclaim(_Reference):
-    """Volcano's search for `reclaim`, which two compatibility switches select.
+    """Volcano's search for `reclaim`. Either of two compatibility switches selects it:
 
-    `reclaimNodeOrder: rotating` takes the first node in the sampled order on which enough pods may be evicted.
-    `evictUnchecked` ignores free nodes, checks only resources after the evictions, and reprieves no victim.
+    - `reclaimNodeOrder: rotating` takes the first node on which enough pods may be evicted, instead of the cheapest.
+    - `evictUnchecked` evicts even if a free node exists, checks only resource amounts after the evictions, and does not
+      spare unnecessary victims.
     """
 
     @override
@@ -327,17 +338,17 @@ class ReferenceReclaim(_Reference):
 
 
 class _ExhaustedNodes:
-    """The nodes on which the rotating search found too few victims. Thousands of later tasks can skip these nodes.
+    """The nodes on which `reclaim` has found too few victims for a request, so that later tasks with that request skip
+    them.
 
-    The key is the task's request. If a plugin's vote decided, the key is the task's shape and priority instead. The key
-    also includes the task's queue if that queue has pods on the node.
+    It serves `reclaimNodeOrder: rotating`, and lasts for one run of the action.
 
-    The value is the version that each node had when the search failed. A node gets a new version in two cases:
+    The key is the task's request, or its shape and priority if a plugin's vote caused the failure. If the task's own
+    queue has pods on the node, the key includes that queue. The value is the version that each node had when the search
+    failed. A node gets a new version, and is tried again, in two cases:
 
     - A job that has a pod on the node changes.
-    - A queue that has pods on the node gains resources, and could now spare one of these pods.
-
-    The table lasts for one run of the action.
+    - A queue that has pods on the node gains resources, so that one of these pods may now be reclaimable.
     """
 
     def __init__(self, ssn: Session) -> None:
@@ -353,7 +364,11 @@ class _ExhaustedNodes:
         self._rows: dict[Queue, dict[Request, list[int]]] = {}  # the listed rows, by queue and request of their pods
 
     def others(self, ask: Ask, rows: IntArray) -> Iterator[int]:
-        """Yield the rows among `rows` that may still have enough victims, and that pipelined tasks have not filled."""
+        """Yield the nodes among `rows` that are still worth trying for the task.
+
+        A node is skipped if it is known to have too few victims, or if the task would not fit beside the pods pipelined
+        there.
+        """
         nodes, request = self._ssn.node_table, ask.request
         if request not in self._large:
             fits = [nodes.alloc[column, : nodes.n] > amount - 2 * EPSILON for column, amount in request.items]
@@ -370,7 +385,10 @@ class _ExhaustedNodes:
                 yield row
 
     def add(self, ask: Ask, node: Node, *, by_vote: bool) -> None:
-        """Record that the victims on a node are not enough for the task."""
+        """Record that the victims on a node are not enough for the task.
+
+        `by_vote` means that the node has enough pods, but the plugins allow too few of them to be evicted.
+        """
         if not self._remembers:
             return
         pods = [(task.job.queue, task.request) for task in node.tasks.values() if task.job is not None]
@@ -385,7 +403,9 @@ class _ExhaustedNodes:
                     self._rows.setdefault(queue, {}).setdefault(request, []).append(node.row)
 
     def follow(self, ops: Iterable[Op]) -> None:
-        """Invalidate the entries of the nodes that these operations, made or undone, may have changed."""
+        """Let later tasks try again the nodes that may have more victims now, after the operations in `ops` were made
+        or undone.
+        """
         gained: dict[Queue, None] = {}
         for op in ops if self._exhausted else ():
             job: Job = op.task.job

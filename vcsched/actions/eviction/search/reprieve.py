@@ -1,8 +1,8 @@
 """Spares the unnecessary victims of one or several jobs, before the evictions are committed.
 
-The search for one task evicts no unnecessary pod. But a later task may evict a gang or a large pod, and so free
-resources where pods were evicted for an earlier task. Each eviction is therefore undone, to see whether all pipelined
-tasks still fit: first on their nodes, and then on others.
+The search for one task evicts no unnecessary pod. But a later task may evict a gang or a large pod, which frees enough
+for an earlier task too. Each eviction is therefore undone in turn, and stays undone if all pipelined tasks still fit.
+The tasks are first left on their nodes, and then also moved to other nodes.
 """
 
 from itertools import combinations, islice
@@ -30,7 +30,8 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 MOST_CORES: Final = 8
-"""The most subsets of an evicted elastic job's pods that are tried as its surviving minimum."""
+"""The most choices of pods that are tried, to let an elastic job keep its minimum instead of being evicted as a whole.
+"""
 MOST_REPACKED: Final = 16
 """The most pipelined tasks that are placed again from scratch in order to spare one victim."""
 
@@ -42,14 +43,14 @@ class _Pipelined(NamedTuple):
 
 
 def reprieve_victims(ssn: Session, statement: Statement, action: str, entitled: Container[Job | None] = ()) -> bool:
-    """Undo the evictions that no pipelined task needs.
+    """Undo the evictions in `statement` that no pipelined task needs.
 
-    Gangs are spared first, and then the pods with the highest priority. The `entitled` jobs must also stay within their
-    queues' shares.
+    Whole gangs are spared first, and then the pods with the highest priority. The jobs in `entitled` must also remain
+    allowed to reclaim by their queues' shares.
 
-    Return False if a pipelined task has lost its node in the process. The caller must then roll back the statement. A
-    task can lose its node because devices are chosen anew each time the task is pipelined, and the earlier choice may
-    not be found again.
+    Return False if a pipelined task has lost its node in the process. The caller must then roll back the statement.
+    That can happen because the task is pipelined again for each check, and its earlier choice of devices may not be
+    found again.
     """
     while sum(op.kind == EVICT for op in statement.ops) > 1:
         if not _spare_in_place(ssn, statement, action, entitled):
@@ -84,13 +85,13 @@ def _spare_in_place(ssn: Session, statement: Statement, action: str, entitled: C
 
 
 def _spare_by_moving(ssn: Session, statement: Statement, action: str, entitled: Container[Job | None]) -> bool:
-    """Spare more victims by moving pipelined tasks to other nodes.
+    """Spare more victims by moving pipelined tasks to other nodes. Tasks of a job with a topology are not moved.
 
-    For an evicted elastic job, also try to spare only the job's minimum. Tasks of a job with a topology are not moved.
-    Return False if a pipelined task has lost its node in the process.
+    If an elastic job is evicted as a whole, also try to spare just enough of its pods for its minimum. Return False if
+    a pipelined task has lost its node in the process.
     """
     units, pipelined = _units(statement, action), _pipelined(statement)
-    cores = [core for unit in units if len(unit) > 1 for core in _cores(ssn, unit)]
+    cores = [core for unit in units if len(unit) > 1 for core in _minimums_to_spare(ssn, unit)]
     if len(units) < 2 and not cores:
         return True
     jobs = {each.task.job for each in pipelined}
@@ -117,11 +118,10 @@ def _spare_by_moving(ssn: Session, statement: Statement, action: str, entitled: 
 
 
 def _repackings(ssn: Session, pipelined: list[_Pipelined], movable: set[Job]) -> list[list[_Pipelined]]:
-    """Return another way to spare a victim: moving all the movable tasks.
+    """Return a further set of pipelined tasks to move in order to spare a victim: all tasks of the `movable` jobs.
 
-    The result is a list with one entry, which holds these tasks. The largest task comes first, because a small task may
-    have taken the only node that fits a large task. Return [] if there are too many tasks, or if all tasks have the
-    same request.
+    The result is a list with that one set, sorted with the largest task first, because a small task may have taken the
+    only node that fits a large one. Return [] if there are too many tasks, or if all have the same request.
     """
     tasks = [each for each in pipelined if each.task.job in movable]
     if len(tasks) > MOST_REPACKED or len({each.task.form.request for each in tasks}) < 2:
@@ -138,9 +138,11 @@ def _spare_with(
     rows: IntArray,
     entitled: Container[Job | None],
 ) -> bool:
-    """Spare a unit of victims if the `moving` tasks fit elsewhere, and return whether they do.
+    """Try to spare the victims in `unit` by moving the pipelined tasks in `moving` to other nodes. Return whether that
+    worked.
 
-    On failure the unit stays evicted, and the caller must pipeline the withdrawn tasks again.
+    `unit` has (victim, reason for its eviction) pairs, and `rows` the nodes that have room. On failure the victims stay
+    evicted, and the caller must pipeline again the tasks that are no longer pipelined.
     """
     for placement in reversed(moving):
         statement.withdraw(placement.task)
@@ -162,10 +164,11 @@ def _spare_with(
     return False
 
 
-def _cores(ssn: Session, gang: list[tuple[Task, str]]) -> list[list[tuple[Task, str]]]:
-    """Return up to `MOST_CORES` subsets of a gang's evicted pods.
+def _minimums_to_spare(ssn: Session, gang: list[tuple[Task, str]]) -> list[list[tuple[Task, str]]]:
+    """Return up to `MOST_CORES` choices of pods to spare from an elastic job that is evicted as a whole.
 
-    Sparing any one of the subsets lets the gang keep its minimum.
+    Each choice has just enough pods for the job to keep its minimum. `gang` has (victim, reason for its eviction)
+    pairs.
     """
     job = gang[0][0].job
     if job is None or job.is_indivisible() or job.role_minimum or job.policies or partition_of(ssn, gang[0][0]):
@@ -178,7 +181,9 @@ def _cores(ssn: Session, gang: list[tuple[Task, str]]) -> list[list[tuple[Task, 
 
 
 def _rows_with_slots(ssn: Session, pipelined: list[_Pipelined]) -> IntArray:
-    """Return the rows whose future idle resources would hold one of these tasks."""
+    """Return the nodes to which one of these pipelined tasks could move, judged by the resources that will be idle
+    there.
+    """
     table = ssn.node_table
     has_slot = np.zeros(table.n, dtype=np.bool_)
     for task in {each.task.form: each.task for each in pipelined}.values():
@@ -190,7 +195,9 @@ def _rows_with_slots(ssn: Session, pipelined: list[_Pipelined]) -> IntArray:
 
 
 def _move(ssn: Session, statement: Statement, withdrawn: list[_Pipelined], rows: IntArray) -> bool:
-    """Pipeline tasks on these rows or their former nodes. Returns False at the first one that finds no node."""
+    """Pipeline the `withdrawn` tasks again, on `rows` or on any node that one of them had. Return False if one finds no
+    node.
+    """
     rows = np.union1d(rows, [each.node.row for each in withdrawn])
     for placement in withdrawn:
         node = free_node(ssn, ssn.search.ask(placement.task), rows) or _beside_reserver(ssn, placement.task, withdrawn)
@@ -200,9 +207,9 @@ def _move(ssn: Session, statement: Statement, withdrawn: list[_Pipelined], rows:
 
 
 def _beside_reserver(ssn: Session, task: Task, moving: list[_Pipelined]) -> Node | None:
-    """Return a node that fits the task and is reserved for another job in `moving`, or None.
+    """Return a node that fits the task, and is reserved for the job of another task in `moving`; or None.
 
-    The other job gets all it needs in the same statement, so its reservation need not be respected.
+    That reservation need not be respected, because its job gets all the nodes that it needs in the same statement.
     """
     for job in dict.fromkeys([each.task.job for each in moving]):
         if job is not None and job is not task.job and job.reserved is not None:
@@ -217,7 +224,12 @@ def _pipelined(statement: Statement) -> list[_Pipelined]:
 
 
 def _units(statement: Statement, action: str) -> list[list[tuple[Task, str]]]:
-    """Return the evicted pods with their reasons, grouped so that a gang that goes as a whole is one unit."""
+    """Return the victims of a statement as (pod, reason for its eviction) pairs, in groups that can only be spared
+    together.
+
+    A gang that is evicted as a whole is one group, and any other pod is a group by itself. The largest groups come
+    first, and then the most important.
+    """
     evictions = [op for op in statement.ops if op.kind == EVICT]
     whole = {op.task.job_key for op in evictions if op.reason != action}
     units: dict[str, list[tuple[Task, str]]] = {}
@@ -242,14 +254,13 @@ def _is_room_left(ssn: Session, unit: list[tuple[Task, str]]) -> bool:
 def _first_displaced(
     ssn: Session, statement: Statement, pipelined: list[_Pipelined], entitled: Container[Job | None]
 ) -> list[_Pipelined]:
-    """Check that every pipelined task still fits its node and its queue.
+    """Check that every pipelined task still fits its node and its queue, after victims have been spared.
 
     Each task is withdrawn from its node and pipelined again. Return [] if all tasks fit. Otherwise stop at the first
-    task that does not fit, and return the tasks that are still withdrawn.
-
-    Tasks that may share a claim are withdrawn together. Otherwise one task would keep the claim's devices or volumes
-    allocated for the other tasks.
+    task that does not fit, and return the tasks that are left withdrawn.
     """
+    # Tasks that may share a claim are withdrawn together. Otherwise one of them would keep the claim's devices or
+    # volumes allocated for the others.
     tied = [each for each in pipelined if any(kind.ties(each.task) for kind in each.task.held)]
     for group in [tied, *[[each] for each in pipelined if not tied or each not in tied]]:
         for placement in reversed(group):

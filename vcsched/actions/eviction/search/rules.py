@@ -23,9 +23,15 @@ class VictimRules:
     """What an action supplies to the search for one session: which pods a task may evict, and what they cost."""
 
     prefers_one_victim: ClassVar[bool] = False
-    """Whether one large victim is better than several that come earlier in the eviction order."""
+    """Whether to evict a single pod that frees enough, in preference to several smaller pods that come earlier in the
+    eviction order.
+    """
     holds_free_resources: ClassVar[bool] = False
-    """Whether a job that fits without evictions holds its nodes during the action, even if it has no victims."""
+    """Whether a job that fits without evictions is still pipelined while the action runs, even if no victims exist for
+    it.
+
+    Later jobs then cannot count on the same free resources.
+    """
 
     def __init__(self, ssn: Session, action: str, voters: Victims) -> None:
         self.ssn = ssn
@@ -34,7 +40,9 @@ class VictimRules:
         self.victims_compete = False  # whether one eviction can forbid another, as when both use up a queue's surplus
 
     def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
-        """Return whether evictions could let enough of these tasks start for the job to reach its minimum."""
+        """Return False if it is certain, without a search, that evicting for these pending tasks cannot give the job
+        its minimum.
+        """
         return True
 
     def may_evict_for(self, task: Task) -> bool:
@@ -46,18 +54,21 @@ class VictimRules:
         return False
 
     def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
-        """Return the tasks of a gang for which victims are chosen together.
+        """Return those of a gang's pending `tasks` for which pods may be evicted.
 
-        The search treats the first task as typical of all these tasks.
+        The search chooses victims for all of them together, by the rules that apply to the first.
         """
         return [task for task in tasks if self.may_evict_for(task)]
 
     def context(self, ask: Ask) -> PreemptionContext:
-        """Return the victim filter for a task."""
+        """Return the `PreemptionContext` that decides which pods may be evicted for a pending task."""
         raise NotImplementedError
 
     def index(self, ask: Ask) -> tuple[VictimIndex, int]:
-        """Return the up-to-date index of the task's possible victims, and how many victim kinds the task may evict."""
+        """Return (the up-to-date index of the task's possible victims, `kinds`).
+
+        The index ranks victims by a number, their kind. The task may evict only those whose kind is below `kinds`.
+        """
         raise NotImplementedError
 
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
@@ -70,16 +81,23 @@ class VictimRules:
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
         """Return the cost of an eviction: its `Loss`, followed by tie-breakers. The lowest cost wins.
 
-        An eviction that breaks a gang has already been undone when this method is called.
+        If the eviction breaks a gang, its dry run has already been undone when this is called. Otherwise the dry run
+        may still be in effect.
         """
         raise NotImplementedError
 
     def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
-        """Return, for each of some nodes, a lower bound on the first elements of `cost`."""
+        """Return a lower bound on what `cost` would return for each node in `bounds`.
+
+        The result has one array for each of the cost's leading fields, with one value per node.
+        """
         raise NotImplementedError
 
     def objection(self, ctx: PreemptionContext, eviction: Eviction) -> Task | None:
-        """Return a victim of a dry run that the action refuses to evict, or None. The dry run is still in effect."""
+        """Return a victim in `eviction` that the action refuses to evict after all, or None if it accepts all victims.
+
+        This is called before the dry run is undone.
+        """
         return None
 
     def revise(self, job: Job, statement: Statement) -> None:

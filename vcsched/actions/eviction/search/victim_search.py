@@ -1,18 +1,20 @@
 """The victim search: find a node for a task, and the cheapest pods to evict for it.
 
-For each pending task of a job:
+These steps run for each pending task of a job:
 
 1. If a node has enough free resources, take it.
 2. If the task's queue is at a limit, try evicting the least important pods that count against the limit.
-3. Take candidate nodes from the victim index, by the lower bound on their cost (see `cost`).
-4. On each, make a dry run: evict until the task fits the node and its queue's limit, then reprieve the victims that
-   turn out to be unnecessary.
+3. Take candidate nodes from the victim index, in the order of a lower bound on their cost (see `cost`).
+4. On each, make a dry run: evict until the task fits the node and its queue's limit. Then spare the victims that turn
+   out to be unnecessary.
 5. Stop when no further candidate can be cheaper, and keep the cheapest.
 
-The evictions are committed only if the job then has all the tasks that it needs to start. The action supplies the
-victim filter and the cost order as `VictimRules`. For the gang actions, topologies and sub-groups, `whole_gangs`
-chooses the victims of all tasks together, from the same index and with the same filter, and asks the gang placer
-whether they suffice. It also takes over where the search fails and an early choice may have ruled out a later one.
+The evictions are committed only if the job then has all the tasks that it needs to start. The action's `VictimRules`
+say which pods may be victims, and what they cost.
+
+Some jobs are handed to the package `whole_gangs`, which chooses the victims for all their tasks together. These are the
+jobs of `gangpreempt` and `gangreclaim`, and jobs with a topology or sub-groups. It also gets a gang for which the
+search above has failed, if the victims or the node of one task may have left none for a later task.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
@@ -56,26 +58,40 @@ if TYPE_CHECKING:
     from vcsched.search.rules import Ask
 
 ENOUGH_NODES = 16
-"""The search stops after this many successful dry runs that cost more than their lower bound."""
+"""The search for one task settles for its best plan after this many successful dry runs.
+
+It stops earlier if a dry run costs no more than its node's lower bound, because no later node can be cheaper.
+"""
 
 PRICED_NODES = 64
-"""The search stops after this many candidate nodes whose cheapest victims lose more than those of the best plan."""
+"""The search for one task settles for its best plan after ruling out this many nodes without a dry run.
+
+A node is ruled out if even its cheapest victims cost more than that plan.
+"""
 
 LARGE_PLAN = 32
-"""A deferred plan with more placements and evictions than this is not recomputed after every change."""
+"""If a job's evictions are deferred, its plan is computed again after every change of the cluster, unless the plan has
+more placements and evictions than this.
+"""
 
 MANY_STEPS = 500
 """A failed search with more steps than this is not repeated after every change (see `framework.search_budget`)."""
 
 PARTNER_SCORE = 1e9
-"""A score bonus for nodes that run the rest of a segment or sub-group from which the job has already evicted a pod."""
+"""A score bonus that steers a job's evictions towards segments and sub-groups that have already lost a pod to that job.
+
+The nodes of their remaining pods get the bonus, because these pods are useless anyway.
+"""
 
 
 class VictimSearch:
     """The victim search of one eviction action. It remembers failed attempts across sessions."""
 
     skips_jobs: ClassVar[bool] = True
-    """Whether the action may skip jobs that no eviction can help, because searching for them has no side effect."""
+    """Whether the action may skip the jobs that no eviction can help.
+
+    It is False for Volcano's searches, in which even a failed search affects later ones.
+    """
 
     def __init__(self) -> None:
         self._failed = FailedAttempts()
@@ -112,10 +128,10 @@ class VictimSearch:
     # ------------------------------------------------------------------ a job
 
     def make_room_for(self, job: Job, further: int = 0) -> None:
-        """Evict and pipeline for the pending tasks of a job until it no longer starves.
+        """Evict pods for a job's pending tasks, and pipeline these tasks, until the job is no longer starving.
 
-        Then continue for up to `further` pods, segments or sub-groups above its minimum. Commit if the job can then
-        start; otherwise undo everything.
+        Then continue for up to `further` pods, segments or sub-groups above the job's minimum. Commit if the job can
+        then start, and otherwise undo everything.
         """
         ssn, pipelined = self.ssn, job.counts[PIPELINED]
         self._further = further
@@ -209,9 +225,11 @@ class VictimSearch:
             self._failed.add(self.ssn, job)
 
     def _conclude(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
-        """Finish the search for a job, and return whether the statement is kept.
+        """Finish the search for a job: commit `statement` if the job can start, and otherwise undo it. Return whether
+        it is kept.
 
-        If the job can start, first add pods above the job's minimum. Then commit or undo the statement.
+        If the job can start and may grow, pods above its minimum are added first. `is_reprieved` says that unnecessary
+        victims have already been spared.
         """
         mark = statement.mark()
         if self._further and self.ssn.job_pipelined(job):
@@ -219,9 +237,9 @@ class VictimSearch:
         return self._committer.settle(statement, job, is_reprieved=is_reprieved and mark == statement.mark())
 
     def _grow(self, job: Job, statement: Statement) -> None:
-        """Pipeline pods above the job's minimum, with evictions where necessary.
+        """Pipeline pods above the job's minimum, with evictions where necessary, and add the operations to `statement`.
 
-        Each such pod is treated like a new job: the pod must be entitled to evict, and its evictions may be deferred.
+        Each such pod is judged like a new job: it must be allowed to evict, and its evictions may be deferred.
         """
         if job not in self._further_pods:
             self._further_pods[job] = FurtherPods(self.ssn, job)
@@ -235,9 +253,10 @@ class VictimSearch:
                 pods.give_up(tasks)
 
     def _for_one_more(self, job: Job, tasks: list[Task], *, remember: bool) -> Statement:
-        """Evict victims so that a job can grow by one step, and return the statement with the operations.
+        """Evict victims so that a job can start one more of its pending `tasks`, or one more whole segment or
+        sub-group.
 
-        A step is one of the pending `tasks`, or one whole segment or sub-group. The statement is empty on failure.
+        Return the statement with the operations, which is empty on failure. `remember` is passed to `place`.
         """
         step, tasks = self.ssn.statement(), self.rules.evicting(job, tasks)
         planner = self._planner = self._planner or GangPlanner(self.rules)
@@ -250,11 +269,14 @@ class VictimSearch:
         return step
 
     def _unless_deferred(self, job: Job, signature: Hashable, plan: Callable[[], Statement]) -> Statement | None:
-        """Call `plan` and return the resulting statement. Return None if the action defers the job's evictions.
+        """Call `plan` to find victims for a job, and return the resulting statement. Return None if the action defers
+        the evictions.
 
-        If ending the holds of other jobs can replace the evictions, end the holds and call `plan` again.
+        If nodes that are held for other jobs can be taken in place of the victims, these holds are ended, and `plan` is
+        called again.
         """
         statement = plan()
+        # The loop ends, because each round leaves fewer holds.
         while statement.has_evictions and self.ssn.job_pipelined(job):
             self.rules.revise(job, statement)
             if not statement.has_evictions:
@@ -280,8 +302,10 @@ class VictimSearch:
         return True
 
     def _is_limited_by_node(self, task: Task) -> bool:
-        """Return whether the task's queue may be at a limit on a group of nodes, so that victims elsewhere could
-        help.
+        """Return whether the task's queue may be at a limit that covers only some nodes, such as a limit on a node
+        group.
+
+        A victim on one node can then make room for the task on another.
         """
         return self.ssn.eviction_policy.preempt_spares and self.ssn.limited_by_node(task)
 
@@ -322,8 +346,10 @@ class VictimSearch:
         return rules.holds_free_resources and not ssn.search.full.is_kept_from(ask)
 
     def _finds_all_reserved(self, ask: Ask, rows: IntArray) -> bool:
-        """Return whether a single-pod job need not search, because `rows` and all free nodes are reserved for others.
+        """Return whether evicting for a job of one pod is pointless, because every node that it could get is reserved
+        for other jobs.
 
+        `rows` are the nodes where evictions could make the pod fit. The nodes that are already free are checked too.
         The answer is False if the job's queue is at a limit.
         """
         reservations, job = self.ssn.reservations, ask.task.job
@@ -334,7 +360,11 @@ class VictimSearch:
         return self.rules.limit_victims(ask) is None and not self._is_limited_by_node(ask.task)
 
     def place(self, task: Task, parent: Statement, *, remember: bool = True) -> bool:
-        """Pipeline a task on a node, with evictions if necessary. The operations are added to `parent`."""
+        """Pipeline a task on a node, with evictions if necessary, and return whether that worked.
+
+        The operations are added to `parent`. With `remember`, a failure is cached, so that equal tasks do not repeat
+        the search.
+        """
         ssn, job = self.ssn, task.job
         assert job is not None
         key = None
@@ -403,11 +433,10 @@ class VictimSearch:
     def _at_limit(self, ctx: PreemptionContext, limit: Iterable[Task], parent: Statement) -> bool:
         """Evict victims for a task whose queue is at a limit, and return whether the task was pipelined.
 
-        The cheapest of these plans wins:
+        `limit` has the pods that count against the limit. The cheapest of these plans wins:
 
-        - Evict the least important pods that count against the limit, wherever they run. This plan needs a node that is
-          free afterwards.
-        - Evict pods on one candidate node. These victims count against the limit as well.
+        - Evict the least important of those pods, wherever they run. The task then needs a node with free resources.
+        - Evict pods on one node, which makes room there and relieves the limit as well.
         """
         ssn = self.ssn
         free, (index, kinds) = self.free_rows(ctx.ask), self.rules.index(ctx.ask)
@@ -435,8 +464,11 @@ class VictimSearch:
             ctx.exclude_pods_like(rival)
 
     def _node_after(self, ask: Ask, victims: list[Unit]) -> Node | None:
-        """Return a node for a task after evictions that brought its queue under a limit. If guarantees keep nodes idle,
-        prefer the victims' nodes, so that the idle nodes stay completely free."""
+        """Return a node with room for a task, after `victims` were evicted to bring its queue under a limit; or None.
+
+        If nodes are kept idle for queue guarantees, the victims' nodes are preferred, so that the idle nodes stay
+        completely free.
+        """
         if not self.ssn.queue_shares.keeps_guarantees or not victims:
             return self.free_node(ask)
         freed = NodeSet(sorted({task.node.row for unit in victims for task in unit if task.node is not None}))
@@ -497,10 +529,9 @@ class VictimSearch:
     def _improved(
         self, ctx: PreemptionContext, candidate: Candidate, limit: Iterable[Task] | None, found: Eviction, cost: Cost
     ) -> tuple[Eviction, Cost]:
-        """Look for a cheaper set of victims than `found` on the same node. Return the cheaper of the two, with its
-        cost.
+        """Look for a cheaper set of victims than `found` on the same node. Return (the cheaper eviction, its cost).
 
-        Evicting in the usual order can miss the cheapest set if the victims differ in size.
+        `found` comes from evicting in the usual order, which can miss the cheapest set if the victims differ in size.
         """
         cheapest, trial = _least_loss(ctx, candidate), self.ssn.statement()
         if cheapest is None or cheapest[0] >= cost[:2]:
@@ -514,7 +545,10 @@ class VictimSearch:
     def _dry_run(
         self, ctx: PreemptionContext, candidate: Candidate, trial: Statement, limit: Iterable[Task] | None
     ) -> Eviction | None:
-        """Evict on a candidate node until the task fits, and pipeline it. On failure `trial` stays empty."""
+        """Evict pods on a candidate node until the pending task fits, and pipeline the task there.
+
+        The operations are added to the statement `trial`. On failure, `trial` stays empty, and the result is None.
+        """
         ssn, task, node = self.ssn, ctx.ask.task, candidate.node
         for victim, kind in self._lone_victims(ctx, candidate) if self.rules.prefers_one_victim else ():
             found = self.on_node(ctx, node, [victim], trial, limit)
@@ -536,7 +570,11 @@ class VictimSearch:
         parent: Statement,
         limit: Iterable[Task] | None = None,
     ) -> Eviction | None:
-        """Evict among the allowed pods of a node until the task fits, unless the action objects to a victim."""
+        """Evict `allowed` pods of a node until the task fits, pipeline the task, and add these operations to `parent`.
+
+        Return None, and change nothing, if the task does not fit or the action objects to a victim. See `evict_on_node`
+        for `limit`.
+        """
         trial = self.ssn.statement()
         found = evict_on_node(ctx, node, allowed, trial, limit)
         rival = self.rules.objection(ctx, found) if found is not None else None
@@ -549,9 +587,10 @@ class VictimSearch:
         return found
 
     def _lone_victims(self, ctx: PreemptionContext, candidate: Candidate) -> Iterator[Victim]:
-        """Yield the pods on a node whose eviction alone would free enough for the task.
+        """Yield the pods on a node whose eviction alone would free enough for the task, without breaking a gang.
 
-        Only pods that the plugins allow as victims are yielded, and only one pod for each victim kind and priority.
+        The plugins must allow each pod as a victim. Of pods with the same priority and the same kind in the victim
+        index, only the first is yielded.
         """
         ssn, task = self.ssn, ctx.ask.task
         is_enough: dict[Request, bool] = {}

@@ -1,4 +1,4 @@
-"""Lower bounds on the work that evictions lose on each node, so that few nodes need a dry run."""
+"""Lower bounds on the work that evictions would destroy on each node. Nodes with a high bound then need no dry run."""
 
 from math import inf
 from operator import truediv
@@ -23,10 +23,10 @@ _TERMS = 7
 
 
 class WorkBounds:
-    """Caches summaries of the victims' work. Key: a resource and a node's row. Value: see `_terms`.
+    """Computes lower bounds on the work that evictions destroy, from a cached summary of each node's victims.
 
-    No value depends on the clock. A row is read on first use, and is valid until the victim index calls `forget` or the
-    size of the cluster changes.
+    The key is a resource and a node's row. The value is the result of `_terms`, which does not change with time. It is
+    computed on first use, and is valid until the victim index calls `forget` or the size of the cluster changes.
     """
 
     def __init__(self) -> None:
@@ -45,10 +45,11 @@ class WorkBounds:
         shortfalls: list[tuple[int, FloatArray]],
         victims_on: Callable[[Node], list[tuple[Task, int]]],
     ) -> FloatArray:
-        """Return, for each row, a lower bound on the work that is lost to free more than the `shortfalls`.
+        """Return, for each node in `rows`, a lower bound on the work that evictions destroy to free what the node
+        lacks.
 
-        Each shortfall is a resource column with the amount that each row lacks. The bound is exact on a node in these
-        cases:
+        `shortfalls` has pairs of a resource column and the amount that each node lacks. `victims_on` returns a node's
+        possible victims. The bound is exact on a node in these cases:
 
         - The victims are equal.
         - The victims have the same size, and one victim is enough.
@@ -86,14 +87,15 @@ class WorkBounds:
 def _terms(units: list[PricedUnit], column: int, minute: float) -> tuple[float, ...]:
     """Summarize the victims of one node that hold the resource in `column`, for `WorkBounds.least`.
 
-    The result has these values, in order:
+    Each of `units` is one victim or gang. Its *amount* is what it holds of the resource, and its *share* is its
+    dominant share of the cluster. `minute` is the current unix time in minutes. The result has these values, in order:
 
     - the latest start;
     - the smallest share;
     - the largest amount;
     - the lowest ratio of share to amount;
     - the sum of the amounts;
-    - the sum of each unit's amount times the minutes by which the unit started before the latest start;
+    - the sum of each amount times the minutes by which its victim started before the latest start;
     - the minutes between the earliest and the latest start.
     """
     holders = [unit for unit in units if unit.amounts.get(column, 0.0) > 0]

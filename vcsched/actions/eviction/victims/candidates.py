@@ -80,7 +80,10 @@ def is_too_young(ssn: Session, task: Task, evictor: Job | None) -> bool:
 
 
 def add_protection(ssn: Session, plugin: Plugin, vote: VictimFunction) -> None:
-    """Register a vote that protects pods from all evicting actions. No other tier overrules it."""
+    """Register `vote`, a plugin's function that protects pods from eviction, with all evicting actions.
+
+    Plugins in other tiers cannot overrule it.
+    """
     points = [ssn.preemptable, ssn.reclaimable]
     if ssn.compat.gang_victim_scope == "protective":
         points.append(ssn.unified_evictable)
@@ -93,8 +96,10 @@ def add_protection(ssn: Session, plugin: Plugin, vote: VictimFunction) -> None:
 class PreemptionContext:
     """One pending task for which victims are sought, with the rules that decide which pods it may evict.
 
-    `wanted` says which pods the action considers. `vote` is `ssn.preemptable`, `ssn.reclaimable` or, for the gang
-    actions, `ssn.unified_evictable`.
+    - `wanted`: a function that says whether the action considers a pod as a victim.
+    - `vote`: the extension point at which plugins vote on victims. It is `ssn.preemptable`, `ssn.reclaimable` or, for
+      `gangpreempt` and `gangreclaim`, `ssn.unified_evictable`.
+    - `between_queues`: True for a reclaim, and False for a preemption.
     """
 
     def __init__(
@@ -152,10 +157,10 @@ class PreemptionContext:
         return self.vote(self._evictor, candidates)
 
     def allows(self, task: Task) -> bool:
-        """Return whether the plugins allow evicting this single pod.
+        """Return whether the plugins allow evicting this single pod. Call `unit` for the pod first.
 
-        In the gang actions the answer is always True. There a plugin of any tier may refuse, so `unit` has already
-        asked the plugins.
+        For `gangpreempt` and `gangreclaim` the answer is always True, because there `unit` has already asked the
+        plugins.
         """
         return self._is_for_gangs or bool(self.vote(self._evictor, [task]))
 
@@ -173,8 +178,10 @@ class PreemptionContext:
         return sorted(tasks, key=cmp_to_key(compare))
 
     def unit(self, victim: Task) -> Unit:
-        """Return the victim with all pods that must be evicted together with it, or [] if any of them may not be
-        evicted.
+        """Return the pods that must be evicted if `victim` is: the victim alone, or its whole gang if the gang cannot
+        spare it.
+
+        Return [] if any of these pods may not be evicted.
         """
         ssn = self.ssn
         if victim.status not in EVICTABLE or not self._is_beyond_share(victim):
@@ -185,7 +192,9 @@ class PreemptionContext:
         return gang if self._may_go_whole(gang) else []
 
     def reason(self, unit: Unit) -> str:
-        """Return the reason to record for the eviction of a unit: the action, and why a gang goes as a whole."""
+        """Return the reason to record for evicting the pods in `unit`: the action's name, and for a gang, why all its
+        pods are evicted.
+        """
         job = unit[0].job
         if len(unit) == 1 or job is None:
             return self.action
@@ -216,10 +225,10 @@ class PreemptionContext:
         return not all_go(self.ssn, knows_shares, self.ask.task, victims)
 
     def _sparing(self, tasks: list[Task]) -> list[Task]:
-        """Return the pods in a new order.
+        """Reorder victims so that gangs are broken last.
 
-        First come the pods that can all be evicted without breaking a gang. The other pods follow, sorted with
-        `by_loss`.
+        First come the pods that can all be evicted without breaking a gang, in their given order. The other pods
+        follow, sorted with `by_loss`.
         """
         left: dict[str, int] = {}
         spared: list[Task] = []
@@ -235,18 +244,17 @@ class PreemptionContext:
         return spared + self.by_loss(needed) if needed else spared
 
     def _may_go_whole(self, gang: Unit) -> bool:
-        """Return whether a whole gang may be evicted.
+        """Return whether all pods in `gang` may be evicted together.
 
-        Only the gang's first pod has to be beyond its queue's share. This lets a launcher without GPUs be evicted with
-        its workers.
-
-        A plugin whose vote depends on earlier victims (`counts_gone`) is asked about each pod alone. The other plugins
-        are asked about all the pods together.
+        In a reclaim, only the first pod has to be beyond its queue's share. This lets a launcher without GPUs be
+        evicted with its workers. The queue must keep its guarantee.
         """
         if not all(member.status in EVICTABLE and self.may_look_at(member) for member in gang):
             return False
         if not all(self.vote(self._evictor, [member], despite_shares=member is not gang[0]) for member in gang):
             return False
+        # Each plugin has been asked about each pod alone. Now ask about all pods together, except the plugins whose
+        # vote depends on earlier victims (`counts_gone`).
         for entry in self.vote.registered:
             if not self.vote.traits(entry).counts_gone:
                 victims, vote = entry.function(self._evictor, gang)
@@ -271,7 +279,11 @@ class PreemptionContext:
         return self.wanted(task) and not is_refused(self.ssn, task) and not is_too_young(self.ssn, task, self.ask.job)
 
     def _is_beyond_share(self, victim: Task) -> bool:
-        """Return whether the victim's queue still exceeds its share after the evictions so far."""
+        """Return whether queue shares allow evicting `victim`: its queue must still exceed its share after the
+        evictions so far.
+
+        The answer is always True for a preemption within one queue.
+        """
         if not self.between_queues or not self.ssn.eviction_policy.protects:
             return True
         return share_lets_go(self.ssn, self.ask.task, victim)
@@ -283,7 +295,8 @@ class PreemptionContext:
 def rows_to_try(ssn: Session, ask: Ask, *, are_all: bool) -> IntArray:
     """Return the node rows where an eviction could make a task fit.
 
-    With `are_all`, node sampling is ignored, because a failure may only be recorded after all nodes were tried.
+    With `are_all`, node sampling is ignored, and nodes that are reserved for other jobs are left out. A caller that
+    caches its failure needs this, because the failure must hold for all nodes.
     """
     rows = ssn.search.openable(ask) if are_all else ssn.search.tolerable(ask)
     record = ssn.refusals.fits.get(ask.task.uid)
@@ -318,8 +331,8 @@ def least_first(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
     """Return `less(a, b)`, which says whether victim a is evicted before victim b.
 
     The lowest priority comes first, then the pod with the least unsaved work, and then the plugins decide. Priority
-    counts even if no plugin compares priorities. Otherwise a more important pod could be evicted first, come back, and
-    evict the less important pod.
+    counts even if no plugin compares priorities. Otherwise a more important pod could be evicted first, and its
+    replacement would then preempt the less important pod.
     """
     less = orders.victim_less(ssn, preemptor)
 
@@ -336,8 +349,11 @@ def _rank(ssn: Session, task: Task) -> tuple[float, int, float]:
 
 
 def victim_less(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
-    """Return the eviction order as `less(a, b)`. Pods that their gangs can spare come first. Among gangs that must go
-    as a whole, the least important and then the smallest comes first."""
+    """Return `less(a, b)`, which says whether victim a is evicted before victim b, taking gangs into account.
+
+    Pods that their gangs can spare come first. Among gangs that must be evicted as a whole, the least important and
+    then the smallest comes first. `least_first` breaks ties.
+    """
     less = least_first(ssn, preemptor)
 
     def sparing(a: Task, b: Task) -> bool:
@@ -348,7 +364,11 @@ def victim_less(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
 
 
 def _loss(task: Task, preemptor: Task) -> tuple[int, int, int]:
-    """Return (whether the pod's gang breaks, its priority, the pods lost). The preemptor's own gang never breaks."""
+    """Return a sort key for what evicting a pod does to its gang: (1, the job's priority, the number of pods lost) if
+    it breaks the gang.
+
+    Otherwise return (0, 0, 0), which sorts first. The preemptor's own gang never counts as broken.
+    """
     job = task.job
     if job is None or job is preemptor.job or not gangs.breaks(task):
         return (0, 0, 0)
@@ -356,7 +376,9 @@ def _loss(task: Task, preemptor: Task) -> tuple[int, int, int]:
 
 
 def as_things_stand(ssn: Session, preemptor: Task, tasks: Sequence[Task]) -> Iterable[Task]:
-    """Return the pods in their current eviction order, which may change as they are evicted."""
+    """Return the pods in their eviction order as of now. Unlike with `in_order`, later evictions do not change the
+    result.
+    """
     if not ssn.eviction_policy.protects and not ssn.eviction_policy.whole_gangs:
         ordered = victim_order.first_to_last(ssn, preemptor, tasks)
         if ordered is not None:
@@ -366,7 +388,10 @@ def as_things_stand(ssn: Session, preemptor: Task, tasks: Sequence[Task]) -> Ite
 
 
 def in_order(ctx: PreemptionContext, victims: Sequence[Task]) -> Iterator[Task]:
-    """Yield the victims in eviction order, which reflects the evictions that the caller makes between two items."""
+    """Yield the victims in eviction order.
+
+    The order is decided as the caller reads on, so it reflects the evictions that the caller has made so far.
+    """
     if len(victims) == 1:
         yield victims[0]
         return

@@ -19,10 +19,10 @@ if TYPE_CHECKING:
 
 
 def breaks(task: Task) -> bool:
-    """Return whether evicting this pod breaks its gang, so that the other pods are useless.
+    """Return whether evicting this pod breaks its gang, so that the gang's other pods are useless.
 
-    That is true for every pod of a partially bound gang. It is false for a job whose minimum is one, unless the job is
-    indivisible.
+    That is true for every pod of a partially bound gang, and of a job that can only be evicted as a whole
+    (`Job.is_indivisible`). It is false for any other job whose minimum is one.
     """
     job = task.job
     if job is not None and job.is_indivisible():
@@ -53,9 +53,9 @@ def others(task: Task) -> list[Task]:
 
 
 def partition_of(ssn: Session, task: Task) -> Sequence[Task]:
-    """Return the pods of the task's segment or sub-group, which are useless once one of them is evicted.
+    """Return the pods of the task's segment or sub-group, which are all useless once one of them is evicted.
 
-    The result is empty if the job can only be evicted as a whole, or has no segments or sub-groups.
+    The result is empty if the task is in neither, or if its job has no pods above its minimum.
     """
     job, sub = task.job, task.subjob
     if job is None or job.min_available >= len(job.tasks) or len(job.tasks) < 3:
@@ -77,7 +77,9 @@ def rows_of_partners(ssn: Session, victims: Iterable[Task]) -> set[int]:
 
 
 def loss(task: Task) -> int:
-    """Return how many pods are evicted with this one, itself included."""
+    """Return how many pods are lost if this pod is evicted: 1, or all placed pods of its gang if the eviction breaks
+    the gang.
+    """
     return readiness.holding(task.job.counts) if task.job is not None and breaks(task) else 1
 
 

@@ -16,7 +16,10 @@ if TYPE_CHECKING:
 
 
 def is_guaranteed(cluster_state: ClusterState, usable: Usable, gang: Sequence[Task], reclaimer: Task | None) -> bool:
-    """Return whether a gang is protected from reclaim, because evicting it would take its queue below its guarantee."""
+    """Return whether a gang is protected from reclaim, because evicting it would take its queue below its guarantee.
+
+    There is no protection from a `reclaimer` that only takes back the guarantee of its own queue.
+    """
     queue = gang[0].job.queue if gang[0].job is not None else None
     if queue is None or (reclaimer is not None and _has_lent_guarantee(cluster_state, reclaimer)):
         return False
@@ -31,9 +34,10 @@ def is_guaranteed(cluster_state: ClusterState, usable: Usable, gang: Sequence[Ta
 
 
 def _has_lent_guarantee(cluster_state: ClusterState, task: Task) -> bool:
-    """Return whether a pod's gang fits within a guarantee that the pod's queue has lent to other queues.
+    """Return whether a pending pod's gang fits its queue's guarantee, and other queues have been allowed to use that
+    guarantee.
 
-    A guarantee is lent when an autoscaler can add nodes for the pod.
+    A guarantee is normally kept free. Other queues may use it if an autoscaler can add nodes for the pod.
     """
     state, job = cluster_state, task.job
     if job is None or job.queue is None or not cluster_state.part(Autoscaler).adds_nodes_for(task):

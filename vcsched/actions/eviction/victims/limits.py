@@ -15,15 +15,15 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request, Task
 
 AT_ONCE = 64
-"""The plugins are asked about this many pods at a time; a limit seldom needs more."""
+"""How many possible victims the plugins vote on at a time, when a queue is at a limit. More are seldom needed."""
 
 
 class LimitVictims:
-    """The pods of some jobs that count against a limit, in eviction order.
+    """The pods whose eviction would relieve a queue limit, in eviction order. Only pods of `jobs()` are considered.
 
     The least important pod comes first, then the one with the latest start or checkpoint, then the youngest. A queue
     that fills a cluster has a hundred thousand pods, so they are listed and sorted only as far as they are read. If
-    `limit` is None, every pod counts.
+    `limit` is None, all pods of these jobs are included.
     """
 
     def __init__(self, jobs: Callable[[], Iterable[Job]], limit: Limit | None) -> None:

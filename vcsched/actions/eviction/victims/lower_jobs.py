@@ -61,10 +61,10 @@ class _OwnPods(JobVictims):
 
 
 class LowerJobs:
-    """The victim indexes of one `preempt` action, and the jobs that could lose a pod to it.
+    """Tracks the jobs that `preempt` could take pods from, and keeps the victim indexes of these pods across sessions.
 
-    There is one index for each queue and preemptor priority. The job log and the node log invalidate its rows. An index
-    that was not used in the previous session is dropped.
+    There is one index for each queue and preemptor priority. Its entries are invalidated when jobs or nodes change. An
+    index that was not used in the previous session is dropped.
     """
 
     def __init__(self) -> None:
@@ -78,7 +78,10 @@ class LowerJobs:
         self._nodes_at = 0
 
     def begin(self, ssn: Session, voters: Victims) -> None:
-        """Apply the changes since the action last ran. `voters` is the extension point that votes on its victims."""
+        """Bring the victim indexes up to date with the changes since `preempt` last ran.
+
+        `voters` is the extension point at which plugins vote on its victims.
+        """
         state, self._voters = ssn.cluster_state, voters
         self._indexes = {}
         for (queue, priority), index in self._used.items():

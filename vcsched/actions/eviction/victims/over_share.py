@@ -21,11 +21,13 @@ if TYPE_CHECKING:
     from vcsched.search.rules import Ask
 
 SURPLUS, PART, OWED, KEPT = range(4)
-"""The kinds of victims, by what their eviction means to their queue, in the order in which they are evicted.
+"""The kinds of victims in `reclaim`, by what the eviction means to the victim's queue. Lower kinds are evicted first.
 
-SURPLUS: the queue still holds all that it deserves. PART: the queue falls below its share, and may evict others in
-turn. OWED: the queue could reclaim the same resources at once, so only a queue that stays within its share may evict
-the pod. KEPT: the pod is not evicted.
+- SURPLUS: the queue still holds all that it deserves.
+- PART: the queue falls below its share, and may then reclaim from others.
+- OWED: the queue could at once reclaim the same resources. Such a pod may be evicted only for a queue that stays within
+  its own share.
+- KEPT: the pod is not evicted.
 """
 
 _Verdict = tuple[int, float]  # the kind, and the highest priority of a job that could lose such a pod
@@ -34,12 +36,13 @@ _Verdict = tuple[int, float]  # the kind, and the highest priority of a job that
 class OverShare(VictimIndex):
     """The victim index of `reclaim`. One index covers all queues and serves all reclaiming jobs.
 
-    A pod's victim kind is cached by queue and request, until the queue log shows a change in the queue's usage.
+    Whether a pod can be reclaimed, and as which kind of victim, is cached by queue and request until the queue's usage
+    changes.
 
-    - If a queue has gained resources, more of its pods may be evictable than the index knows. In that case all nodes
+    - If the usage has risen, more of the queue's pods may be reclaimable than the index knows. In that case all nodes
       with pods of the queue are marked as outdated.
-    - If a queue has lost resources, it can only have fewer victims. The search notices this when it tries a node with
-      pods of the queue.
+    - If the usage has fallen, the index can only list too many victims. The search corrects that when it tries a node
+      with pods of the queue.
     """
 
     def __init__(self, ssn: Session) -> None:
@@ -85,8 +88,8 @@ class OverShare(VictimIndex):
     def refresh_for(self, queue: Queue | None) -> None:
         """Bring the index up to date for a reclaiming job of this queue.
 
-        A queue does not reclaim from itself, so its own gains are checked only when a job of another queue uses the
-        index.
+        A queue does not reclaim from itself, so a rise in this queue's own usage is applied only when a job of another
+        queue uses the index.
         """
         if changed := self._jobs.meanwhile(self._ssn):
             self.invalidate(rows_of(changed))
@@ -97,9 +100,10 @@ class OverShare(VictimIndex):
         self.follow_nodes()
 
     def add_crowded(self, ask: Ask) -> None:
-        """Add to the index, with kind OWED, the pods that this task may evict only because of the nodes they run on.
+        """Add to the index the pods that this task may reclaim only because they crowd the nodes that it needs.
 
-        `Spares.crowded` names those queues and nodes.
+        Their queue may be within its share of the whole cluster, but uses too much of a pool of nodes, such as those of
+        one GPU type. `Spares.crowded` names these queues and nodes. The pods get the victim kind `OWED`.
         """
         key = ask.queue, ask.task.request, ask.shape, 0 if ask.job is None else ask.job.min_available
         if key in self._asked:
@@ -115,9 +119,9 @@ class OverShare(VictimIndex):
                     self.invalidate(new)
 
     def kinds_for(self, ask: Ask) -> int:
-        """Return the first victim kind that the task may not evict.
+        """Return the lowest kind of victim that the task may not evict. It may evict all lower kinds.
 
-        The result is OWED if the task would take its own queue beyond that queue's share, and otherwise KEPT.
+        The result is `OWED` if the task would take its own queue beyond its share, and otherwise `KEPT`.
         """
         return OWED if self.would_exceed_share(ask) else KEPT
 

@@ -24,7 +24,9 @@ if TYPE_CHECKING:
 
 
 def knows_shares(traits: VictimPolicyTraits) -> bool:
-    """Return whether a plugin knows what queues deserve. Reclaim obeys such a plugin in any tier."""
+    """Return whether a plugin with these traits computes queue shares. Reclaim obeys such a plugin, whichever tier it
+    is in.
+    """
     return traits.spares is not None
 
 
@@ -33,10 +35,11 @@ def weighs_queues(traits: VictimPolicyTraits) -> bool:
 
 
 def limits_go_by_amounts(ssn: Session) -> bool:
-    """Return whether the check of queue limits gives the same result for all tasks with an equal signature.
+    """Return whether queue limits are sure to treat all tasks with an equal signature alike, so that one task can stand
+    for all.
 
-    The answer is False if the check includes a plugin that neither computes shares nor adds to the signature. Such a
-    plugin might decide by pod name.
+    The answer is False if a plugin checks limits, but neither computes shares nor adds to the signature. Such a plugin
+    might decide by anything, even the pod's name.
     """
     entries = [entry for entry in ssn.allocatable.registered if entry.plugin not in ssn.allocatable.alike]
     entries += ssn.simulate_allocatable.registered
@@ -51,7 +54,10 @@ def share_lets_go(ssn: Session, reclaimer: Task, victim: Task) -> bool:
 def all_go(
     ssn: Session, is_asked: Callable[[VictimPolicyTraits], bool], reclaimer: Task, tasks: Sequence[Task]
 ) -> bool:
-    """Return whether each reclaim plugin whose traits satisfy `is_asked` allows evicting all `tasks` together."""
+    """Return whether some of the plugins that vote on reclaim all allow `reclaimer` to evict all `tasks` together.
+
+    `is_asked` selects these plugins by their traits.
+    """
     voters = ssn.reclaimable
     for entry in voters.registered:
         if is_asked(voters.traits(entry)):
@@ -62,10 +68,10 @@ def all_go(
 
 
 def is_claimed_back(ssn: Session, reclaimer: Task, victim: Task) -> bool:
-    """Return whether the victim's queue could reclaim the resources back from the reclaimer's queue.
+    """Return whether the victim's queue could at once reclaim the resources back from the reclaimer's queue.
 
-    If so, neither queue has the better right, and the two queues would evict each other for ever. Call this while the
-    dry run is in effect.
+    If so, neither queue has the better right, and the two queues would evict each other for ever. Call this during a
+    dry run, after the victim is evicted and the reclaimer is pipelined.
     """
     job = victim.job
     if job is None or not ssn.reclaimable.weighs_queues:
@@ -74,14 +80,14 @@ def is_claimed_back(ssn: Session, reclaimer: Task, victim: Task) -> bool:
 
 
 def has_won_from(ssn: Session, victim: Job, queue: Queue) -> bool:
-    """Return whether the job `victim` is protected from `queue`, because the job runs on resources reclaimed from
-    `queue`.
+    """Return whether the job `victim` is protected from reclaim by `queue`, because it runs on resources that were
+    reclaimed from `queue`.
 
-    The job may have got the resources directly or through other jobs. Taking the resources back could make queues evict
-    each other for ever.
+    The job may have got the resources directly or through other jobs. Taking them back could make queues evict each
+    other for ever.
 
-    If a plugin computes shares, the share of `queue` may grow. The protection then ends after a back-off, which doubles
-    each time.
+    If a plugin computes shares, the protection ends after a back-off, because `queue` may deserve more by then. The
+    back-off doubles each time.
     """
     truce = ssn.part(EvictionLedger).truce(victim, queue.name)
     return truce is not None and (truce.lasts(ssn.steady) or not ssn.reclaimable.weighs_queues)
@@ -99,10 +105,10 @@ def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:
 
 
 def under_limit(ssn: Session, ask: Ask) -> Limit | None:
-    """Return the queue limit that blocks the task, as a set of queues and a set of resources.
+    """Return the queue limit that blocks the task: the queues that count against it, and the limited resources.
 
-    Return None if no limit blocks the task, or if no plugin describes the limit. If some plugin checks limits but does
-    not describe its limits, all resources are assumed to be limited.
+    Return None if no limit blocks the task, or if no plugin says which limit does. If some plugin enforces limits
+    without saying which, all resources are assumed to be limited.
     """
     if ask.queue is None or may_hold(ssn, ask.queue, ask.task):
         return None
@@ -121,8 +127,11 @@ def under_limit(ssn: Session, ask: Ask) -> Limit | None:
 
 
 def predictors(ssn: Session) -> list[TakesBack]:
-    """Return the plugins' functions that predict `is_claimed_back` without a dry run; all of them must agree. Return []
-    if a plugin that takes part in that decision has no such function."""
+    """Return the plugins' `TakesBack` objects, which predict `is_claimed_back` without a dry run.
+
+    The prediction is "yes" only if all of them say so. Return [] if no prediction is possible, because some plugin that
+    takes part in the decision offers none.
+    """
     traits = {entry.plugin: ssn.reclaimable.traits(entry) for entry in ssn.reclaimable.registered}
     weighing = {plugin: each.takes_back for plugin, each in traits.items() if each.weighs_queues}
     found = [takes_back for takes_back in weighing.values() if takes_back is not None]

@@ -1,11 +1,12 @@
 """Finds the cheapest victims that let some pending pods start in one domain.
 
-An *offer* is a pod or a whole job that may be evicted, and a *slot* is the resources for one pending pod.
+An *offer* is a pod or a whole job that may be evicted, and a *slot* is the room for one pending pod on a node. The
+search first uses only the offers of the lowest priority. It adds the next higher priority until these steps yield a
+plan:
 
-1. Take the lowest priority up to which the offers free enough slots, and go on to the next if it yields no plan.
-2. Evict greedily until enough slots are free, and pipeline the pods with all filters and queue limits.
-3. If that fails, evict further offers until it succeeds. Then reprieve the victims that are not needed.
-4. Where offers are few, also try the other sets of victims that break no more gangs.
+1. Evict greedily until enough slots are free, and pipeline the pods with all filters and queue limits.
+2. If the pods still do not fit, evict further offers until they do. Then spare the victims that are not needed.
+3. If there are few offers, also try the other sets of victims that break no more gangs.
 """
 
 from collections.abc import Callable
@@ -28,25 +29,33 @@ if TYPE_CHECKING:
     from vcsched.framework.statement import Statement
 
 MOST_FURTHER: Final = 256
-"""The most offers that are evicted after the greedy choice has failed, in addition to eight for each pending pod."""
+"""Limits how many more pods or jobs are evicted in a dry run, if the gang does not fit after the greedy choice of
+victims.
+
+The limit is this number, plus eight for each pod of the gang's minimum.
+"""
 
 MOST_DRY_RUNS: Final = 48
-"""The most sets of victims that get a dry run, for each number of broken gangs."""
+"""The most sets of victims that get a dry run, among the sets that break the same number of gangs."""
 
 MOST_FAILURES: Final = 2 * MOST_DRY_RUNS
-"""After this many sets of victims have failed in a domain, no sets that break more gangs are tried."""
+"""After this many failed dry runs in one domain, the search does not go on to sets of victims that break more gangs."""
 
 PLACEMENT_STEPS: Final = 10
-"""The steps that one call of the gang placer is charged in `framework.search_budget`, apart from its node changes."""
+"""The fixed cost of one call of the gang placer, in the steps of `framework.search_budget`.
+
+The placements that the call makes are counted in addition.
+"""
 
 ENOUGH_PLANS: Final = 8
-"""The enumeration of victim sets stops after this many have succeeded, for each number of broken gangs."""
+"""The most successful dry runs that are compared, among the sets of victims that break the same number of gangs."""
 
 
 class InDomain:
-    """The search for a gang's victims in one set of nodes.
+    """The search for the victims that let a gang start in one set of nodes.
 
-    - `place`: a function that pipelines the gang's pods on these nodes. It returns the statement, or None on failure.
+    - `shapes`, `minimum`: the gang's pending pods by shape, and how many of them must start.
+    - `place`: a function that pipelines the gang's pods on `nodes`. It returns the statement, or None on failure.
     - `is_long`: a function that returns True once the search has taken too long. No further sets of victims are
       enumerated after that.
     """
@@ -68,7 +77,11 @@ class InDomain:
         self._failures = 0  # of the dry runs of enumerated sets
 
     def cheapest(self, offers: list[Offer], enumeration: Enumeration, highest: float) -> GangPlan | None:
-        """Return the cheapest plan that evicts no job with a priority above `highest`, or None."""
+        """Return the cheapest plan that lets the gang start, or None.
+
+        `offers` are the single pods and whole jobs that may be evicted. Those with a priority above `highest` are not
+        used.
+        """
         slots = self._slots()
         if not slots.lacking() and (plan := self._dry_run([])) is not None:
             return plan
@@ -85,9 +98,9 @@ class InDomain:
         return None
 
     def _may_go_alone(self, offer: Offer) -> bool:
-        """Return whether the plugins allow evicting this offer alone.
+        """Return whether the plugins allow evicting the pod or job in `offer`, if nothing else is evicted.
 
-        If the plugins refuse the offer alone, they also refuse every set that contains the offer.
+        If they do not, no set of victims that contains it needs to be tried.
         """
         statement = self._ssn.trial()
         is_allowed = offer.evict(self._ctx, statement)
@@ -117,7 +130,11 @@ class InDomain:
         return self._conclude(statement, placed)
 
     def _by_node(self, offers: list[Offer]) -> list[Offer]:
-        """Return the offers on nodes that the pending pods could use, grouped by node, with the cheapest node first."""
+        """Return those of `offers` (pods or jobs to evict) that free resources on nodes which the pending pods could
+        use.
+
+        They are ordered node by node, starting with the node of the cheapest.
+        """
         on_row: dict[int, list[Offer]] = {}
         for offer in offers:
             for row in freed_by(offer.tasks):
@@ -126,11 +143,13 @@ class InDomain:
         return list(dict.fromkeys([offer for some in on_row.values() for offer in some]))
 
     def _evict_further(self, offers: list[Offer], statement: Statement) -> Statement | None:
-        """Evict the shortest prefix of `offers` that lets the pods be placed, and return their statement, or None.
+        """Evict as few of `offers` as let the gang be placed, taking these pods and jobs in their given order.
 
-        The length is doubled until placement succeeds, and then bisected.
+        The evictions are added to `statement`. Return the statement with the gang's placements, or None if evicting all
+        is not enough.
         """
         marks = [statement.mark()]  # after each number of offers
+        # The number of offers is doubled until the placement succeeds, and then bisected.
         too_few, enough = 0, 0
         while offers and enough != too_few + 1 and too_few < len(offers):
             count = (too_few + enough) // 2 if enough else min(len(offers), 2 * too_few + 1)
@@ -155,7 +174,10 @@ class InDomain:
     def _enumerated(
         self, offers: list[Offer], slots: Slots, enumeration: Enumeration, best: GangPlan | None
     ) -> GangPlan | None:
-        """Try sets of victims by the number of gangs that they break, and return the cheapest plan."""
+        """Try many sets of victims from `offers`, those that break the fewest gangs first.
+
+        Return the cheapest plan found, or `best` if none is cheaper.
+        """
         is_stranded = {task: stranded(self._ssn, [task]) for offer in offers for task in offer.tasks[:FEW_OFFERS]}
 
         def estimate(chosen: list[Offer]) -> tuple[float, int, int, int]:
@@ -183,18 +205,20 @@ class InDomain:
         return best
 
     def _dry_run(self, offers: list[Offer]) -> GangPlan | None:
-        """Try evicting these offers and placing the pods, and return the plan, or None. Everything is undone.
-
-        The largest offer is evicted last, because only the last may take a queue below its share.
+        """Try evicting the pods and jobs in `offers` and placing the gang. Return the plan, or None. Everything is
+        undone.
         """
         statement = self._ssn.trial()
+        # The largest goes last, because only the last eviction may take a queue below its share.
         ordered = sorted(offers, key=lambda offer: offer.size(self._ssn))
         are_allowed = all(offer.evict(self._ctx, statement) for offer in ordered)
         return self._conclude(statement, self._place() if are_allowed else None)
 
     def _conclude(self, statement: Statement, placed: Statement | None) -> GangPlan | None:
-        """Undo a dry run, and return it as a plan if the pods were placed and the action accepts the victims; else
-        None.
+        """Undo a dry run, and return it as a plan without its unnecessary victims.
+
+        `statement` has the evictions, and `placed` the gang's placements. Return None if `placed` is None, or if the
+        action objects to a victim.
         """
         if placed is not None:
             statement.absorb(placed)

@@ -1,4 +1,4 @@
-"""What may be evicted for a gang: single pods that their jobs can spare, or whole jobs."""
+"""Lists what may be evicted for a gang, as `Offer`s: single pods that their jobs can spare, and whole jobs."""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
@@ -19,9 +19,10 @@ if TYPE_CHECKING:
 class Offer:
     """One option for an eviction: either a single pod above its job's minimum, or all pods of a job.
 
-    - `is_whole`: whether the offer is all pods of the job.
-    - `breaks`: 1 if the eviction stops a complete job.
+    - `is_whole`: whether the option is all pods of the job.
+    - `breaks`: 1 if the eviction stops a job that has its minimum, and otherwise 0.
     - `work`: the work that the evicted pods lose.
+    - `is_refused`: set by the search when the plugins have refused the eviction.
     """
 
     def __init__(self, job: Job, tasks: list[Task], work: float, *, is_whole: bool) -> None:
@@ -56,20 +57,22 @@ class Offer:
 
 
 def total_work(offers: Iterable[Offer]) -> float:
-    """Return the work that is lost with all of these offers."""
+    """Return the work that is destroyed by evicting all these pods and jobs."""
     return rounded(sum([offer.work for offer in offers]))
 
 
 def is_surplus(task: Task) -> bool:
-    """Return whether the pod's job keeps all its minima without it."""
+    """Return whether a job can spare this pod: without it, the job and its roles and sub-groups still have their
+    minimums.
+    """
     return task.job is not None and gangs.spare(task.job) > 0 and not gangs.breaks(task)
 
 
 def offers_of(ctx: PreemptionContext, victims: Iterable[Task], *, allows_whole: bool) -> list[Offer]:
-    """Return the options for evicting these pods, singly or with their whole job, cheapest first.
+    """Return the options for evicting these pods: each pod that its job can spare, and each of their jobs as a whole.
 
-    Offers are sorted by the work that they lose. Ties go to surplus pods, then the smallest job, the least important
-    and the youngest.
+    Without `allows_whole`, a job that has its minimum is not listed as a whole. The options that destroy the least work
+    come first. Ties go to those that stop no job, and then to the smallest, the least important and the youngest.
     """
     offers: list[Offer] = []
     jobs: dict[Job, set[Request]] = {}  # with the requests of the pods that are victims in their own right

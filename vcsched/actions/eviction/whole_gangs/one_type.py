@@ -1,4 +1,6 @@
-"""Keeps a gang that has to evict on a single GPU type, unless that costs the victims more than mixing types."""
+"""When pods are evicted for a gang, prefers a plan that puts the gang on a single GPU type, unless that plan has
+costlier victims.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -18,9 +20,10 @@ if TYPE_CHECKING:
 
 
 def prefer_one_type(rules: VictimRules, job: Job, statement: Statement) -> None:
-    """Replace a statement that pipelines a gang on several GPU types with a plan for a single type, if there is one.
+    """If `statement` pipelines a gang on several GPU types, try to replace its operations with a plan for a single
+    type.
 
-    The new plan's victims must have no higher priority and no more GPUs.
+    The victims of the new plan must not have a higher priority, or hold more GPUs, than those of the old plan.
     """
     ssn = rules.ssn
     if not (ssn.type_columns.typed and job.min_available > 1 and statement.has_evictions and ssn.job_pipelined(job)):

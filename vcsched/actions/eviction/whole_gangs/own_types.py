@@ -1,7 +1,8 @@
 """Keeps a reclaiming job from evicting for a GPU type that the job would soon lose again.
 
-This concerns jobs that accept several GPU types. Such a job may reclaim up to its queue's share of all these types
-together. But once the job runs, it counts against the queue's share of the one type that it got.
+A job that accepts several GPU types may reclaim up to its queue's share of all these types together. But once the job
+runs, it counts against the queue's share of the one type that it got. If it exceeds that share, other queues can
+reclaim from it in turn.
 """
 
 from typing import TYPE_CHECKING
@@ -29,7 +30,9 @@ if TYPE_CHECKING:
 
 
 class OwnTypes:
-    """Changes the GPU types in the plans of one reclaim action, so that each queue stays within its share of a type."""
+    """Revises the plans of one run of `reclaim`, so that a job gets a GPU type of which its queue has enough share
+    left.
+    """
 
     def __init__(self, rules: VictimRules) -> None:
         self._ssn, self._planner = rules.ssn, GangPlanner(rules)
@@ -37,10 +40,11 @@ class OwnTypes:
         self._confined: dict[Hashable, list[Job]] | None = None
 
     def revise(self, job: Job, statement: Statement) -> None:
-        """Replace a plan that takes a queue beyond its share of a GPU type with a plan for a type within its share.
+        """If `statement` takes the job's queue beyond its share of a GPU type, replace its operations with a better
+        plan.
 
-        If there is none, avoid the types that a waiting job would reclaim at once. The statement may then be left
-        empty.
+        The first choice is a plan for a type of which the queue has enough share left. The second is a plan that avoids
+        the types which another waiting job would reclaim at once. If there is neither, the statement may be left empty.
         """
         if not self._borrowers(job, statement):
             return
@@ -69,8 +73,10 @@ class OwnTypes:
             statement.replay(first.ops)
 
     def _plan(self, job: Job, tasks: list[Task], avoided: set[int], exempt: list[int]) -> Statement:
-        """Return a statement that evicts for the tasks on nodes without the `avoided` GPU types, or on `exempt`
-        rows.
+        """Plan evictions for a job's `tasks` on the nodes that have none of the `avoided` GPU types, and return the
+        statement.
+
+        `avoided` has resource columns. The nodes in `exempt` may be used whatever their type.
         """
         table = self._ssn.node_table
         is_usable = table.alive[: table.n] & ~table.alloc[list(avoided), : table.n].any(axis=0)
@@ -78,10 +84,10 @@ class OwnTypes:
         return self._planner.plan(job, tasks, set(), NodeSet(np.flatnonzero(is_usable).tolist()))
 
     def _left(self, job: Job, column: int) -> float:
-        """Return the unused amount of the queue's share of one GPU type, for the job's queue.
+        """Return how much the job's queue has left of its own share of the GPU type in `column`. It is negative if the
+        queue borrows.
 
-        The result is negative if the queue borrows. The share does not include what idle queues leave unused, because
-        idle queues may become busy again.
+        The own share leaves out what idle queues do not use, because these queues may become busy again.
         """
         ssn, queue, columns = self._ssn, job.queue, self._ssn.type_columns
         assert queue is not None
@@ -91,8 +97,9 @@ class OwnTypes:
         return share[column] - ssn.queue_table.cells.charged[column][queue.row] + EPSILON
 
     def _borrowers(self, job: Job, statement: Statement) -> dict[int, Task]:
-        """Return the GPU type columns in which a statement exceeds the queue's share, each with a pod that uses the
-        type.
+        """Return the GPU types of which the job's queue uses more than its share, with the placements in `statement`.
+
+        The result maps each type's column to one pipelined pod that got the type.
         """
         columns, found = self._ssn.type_columns, {}
         for request, task in {op.task.request: op.task for op in statement.ops if op.kind != EVICT}.items():
@@ -102,7 +109,8 @@ class OwnTypes:
         return found
 
     def _claimed(self, job: Job, statement: Statement, ignored: set[Queue | None]) -> set[int]:
-        """Return the GPU type columns in which waiting jobs could reclaim the pods that a statement pipelines.
+        """Return the columns of the GPU types for which other waiting jobs could at once reclaim the pods that
+        `statement` pipelines.
 
         Jobs of the `ignored` queues do not count.
         """
@@ -128,10 +136,10 @@ class OwnTypes:
 
 
 def _rows_within(places: list[tuple[int, dict[int, float]]], column: int, left: float) -> list[int]:
-    """Return the node rows on which pods can stay without using more than `left` of the resource in `column`.
+    """Return the nodes on which a gang's pods can stay, if the gang may use only `left` of the GPU type in `column`.
 
-    `places` has a node row and the resource amounts for each pod. The amounts are added up in that order. A row is left
-    out if the running total exceeds `left` at any pod of that row.
+    `places` has a node row and the requested amounts for each pod. The pods use up `left` in that order. A node is
+    returned if `left` covers all its pods that have the type.
     """
     fits: dict[int, bool] = {}
     for row, amounts in places:

@@ -1,10 +1,12 @@
-"""Chooses where to evict for a whole gang, and which plan to take.
+"""Chooses the topology domain in which to evict for a whole gang, and the cheapest plan. The steps are:
 
-1. From the victim index, count the slots that each domain would have without its victims, level by level.
+1. From the victim index, count how many of the gang's pods each domain would fit without its victims. Do so for each
+   level of victims, that is, for more and more important ones.
 2. Search the widest allowed domains that could hold the gang, those with the least important victims first.
 3. Search the narrower domains inside the best one, and prefer a plan there that costs no more.
 
-A gang whose parts have constraints of their own is planned part by part in each domain.
+If a gang's sub-groups or segments have topology constraints of their own, they are planned one after another inside
+each domain.
 """
 
 from functools import partial
@@ -37,29 +39,30 @@ if TYPE_CHECKING:
     from vcsched.topology.layout import Constraint, GangPart
 
 SAMPLE: Final = 64
-"""The number of nodes whose victims are considered first, or two for each pending pod if that is more.
+"""A gang's victims are first sought on only this many nodes, or on two for each pending pod if that is more.
 
-The other nodes are considered only if those yield no plan, or if they could lower the victims' priority.
+The other nodes are searched only if that yields no plan, or if they may have victims of a lower priority.
 """
 
 JOB_BUDGET, SESSION_BUDGET = 4_000, 40_000
 """The most sets of victims that are enumerated for one job, and for all jobs of one action."""
 
 PROSPECT_STEPS: Final = 50
-"""The cost of counting the slots of all nodes, in the steps of `framework.search_budget`."""
+"""The cost of counting how many pods each node would fit after evictions, in the steps of `framework.search_budget`."""
 
 LONG_STEPS: Final = 8_000
-"""After this many steps, a search stops improving its plan.
+"""After this many steps of `framework.search_budget`, the search for a gang's victims stops improving its plan.
 
-It enumerates no further sets of victims, and only checks whether the next narrower domain has a plan that is as cheap.
+It enumerates no further sets of victims, and tries only one more narrower domain.
 """
 
 
 class Prospects:
-    """How many of some pending pods each node could take after evictions, according to the victim index.
+    """How many of a gang's pending pods each node could take after evictions, according to the victim index.
 
-    `slots[shape][level]` has one count per node row, with all victims up to that level of the index evicted.
-    `now[shape]` has the counts without evictions.
+    The index ranks victims in levels, the least important first. `slots[shape][level]` has one count per node row, with
+    all victims up to that level evicted. `now[shape]` has the counts without evictions. `shape` is a position in
+    `shapes`.
     """
 
     def __init__(self, rules: VictimRules, tasks: list[Task]) -> None:
@@ -76,23 +79,28 @@ class Prospects:
         self.now: list[FloatArray] = [wanted.slots(ssn.node_table.future) for wanted in self.shapes]
 
     def first_level(self, minimum: int, constraint: Constraint | None) -> IntArray:
-        """Return, for each domain, the first victim level whose eviction lets `minimum` pods fit.
+        """Return, for each domain, the lowest level up to which victims must be evicted for `minimum` pods to fit.
 
-        The value is the number of levels if no level is enough.
+        The value is the number of levels if no level is enough. Without a `constraint`, the whole cluster is the only
+        domain.
         """
         levels = zip(*self.slots, strict=True)
         first: IntArray = np.sum([self.fitting(list(slots), constraint) < minimum for slots in levels], axis=0)
         return first
 
     def fitting(self, slots: list[FloatArray], constraint: Constraint | None) -> FloatArray:
-        """Return how many pods fit each domain, given the slots of each shape. Without a tree there is one domain."""
+        """Return how many of the pending pods fit each domain. `slots` says, for each shape, how many fit each node.
+
+        Without a `constraint`, the whole cluster is the only domain.
+        """
         slots = [pods.at_most(each) if pods.exclusive else each for each, pods in zip(slots, self.shapes, strict=True)]
         sums = [each.sum(keepdims=True) if constraint is None else constraint.tree.sums(each) for each in slots]
         fitting: FloatArray = np.sum([np.minimum(each, w.count) for each, w in zip(sums, self.shapes, strict=True)], 0)
         return fitting
 
     def opening_level(self, rows: IntArray) -> IntArray:
-        """Return, for each node, the first victim level whose eviction lets one more pod fit.
+        """Return, for each node in `rows`, the lowest level up to which victims must be evicted for one more pending
+        pod to fit.
 
         The value is the number of levels if no level is enough.
         """
@@ -122,12 +130,14 @@ class GangPlanner:
     def plan(
         self, job: Job, tasks: list[Task], searched: set[str], nodes: NodeSet = ALL_NODES, *, is_brief: bool = False
     ) -> Statement:
-        """Return a statement that evicts victims and pipelines the job's minimum. The statement is empty if no plan is
+        """Return a statement that evicts victims and pipelines the job's minimum, or an empty statement if no plan is
         found.
 
         - `tasks`: the job's pending tasks, from which the minimum is taken.
-        - `searched`: the names of widest allowed domains to skip. This call adds each such domain that it tries.
-        - `is_brief`: consider only the victims on the first `SAMPLE` nodes.
+        - `searched`: the names of the domains that an interrupted search has already tried. They are skipped, and this
+          call adds those that it tries.
+        - `nodes`: the nodes on which the job may be placed.
+        - `is_brief`: consider only the victims on the `SAMPLE` most promising nodes.
         """
         ssn, statement = self._ssn, self._ssn.statement()
         self._job, self._searched, self._start, self._nodes = job, searched, steps_taken(ssn), nodes
@@ -145,10 +155,10 @@ class GangPlanner:
     def _best(
         self, part: GangPart, tasks: list[Task], minimum: int, inside: Domain | None, outer: Constraint | None
     ) -> GangPlan | None:
-        """Return the cheapest plan that starts `minimum` pending pods of `part`, or None.
+        """Return the cheapest plan that starts `minimum` of the pending `tasks` of `part`, or None.
 
-        `part` is the whole gang, or a piece of the gang such as a sub-group. If another part contains `part`, then
-        `inside` is that outer part's domain, and `outer` is its constraint.
+        `part` is the whole gang, a sub-group or a segment. If it lies within a larger group of pods, `inside` is the
+        domain that is being tried for that group, and `outer` is that group's constraint.
         """
         prospects, constraint = Prospects(self._rules, tasks), part.constraint
         first = prospects.first_level(minimum, constraint or outer)
@@ -260,7 +270,7 @@ class GangPlanner:
     def _is_at_limit(self, tasks: list[Task], minimum: int) -> bool:
         """Return whether placing `minimum` of the tasks would exceed a queue limit.
 
-        Pods outside the domain can then be useful victims too.
+        If so, evicting a pod can help even on a node that the tasks cannot use, because that relieves the limit.
         """
         ssn, statement = self._ssn, self._ssn.trial()
         anywhere = next(iter(ssn.nodes.values()))

@@ -40,7 +40,9 @@ class GangPlan(NamedTuple):
 
 
 def concluded(ssn: Session, statement: Statement) -> GangPlan:
-    """Undo a statement, and return its operations as a plan with their cost."""
+    """Undo a statement of evictions and placements, and return its operations with their cost, as a plan that can be
+    replayed.
+    """
     victims = [op.task for op in statement.ops if op.kind == EVICT]
     jobs: dict[Job, bool] = {task.job: task.job.is_whole() for task in victims}
     without_node = stranded(ssn, victims)
@@ -52,7 +54,8 @@ def concluded(ssn: Session, statement: Statement) -> GangPlan:
 
 
 def stranded(ssn: Session, victims: list[Task]) -> int:
-    """Return how many of these victims would find no other node with enough free resources.
+    """Return an estimate of how many of these victims could not restart elsewhere, because no node has enough free
+    resources.
 
     The estimate places the largest victims first.
     """

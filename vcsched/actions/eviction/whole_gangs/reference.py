@@ -1,6 +1,7 @@
-"""Volcano's search of the gang actions, for `gangVictimScope: all` (spec 04 §9).
+"""Volcano's victim search for `gangpreempt` and `gangreclaim`, which `gangVictimScope: all` selects (spec 04 §9).
 
-In each domain it adds bundles of victims in a fixed order, and takes the first plan in which all pending pods fit.
+In each domain it adds victims in a fixed order, one bundle at a time, and takes the first plan in which all pending
+pods fit. A *bundle* is either the pods that one job can spare in the domain, or the job's other pods there.
 """
 
 from collections import Counter
@@ -88,8 +89,9 @@ class ReferenceGangSearch:
         return None
 
     def _pending(self, job: Job) -> _Pending:
-        """Return a job's sub-jobs in placement order, each with its pending pods. For a ready job, return only the
-        first.
+        """Return (sub-job, its pending pods) for each sub-job of a job, in placement order.
+
+        If the job already has its minimum, return only the first sub-job.
         """
         ssn, required = self._ssn, required_sub_jobs(self._ssn, job)
 
@@ -163,10 +165,11 @@ class ReferenceGangSearch:
         return -1 if first < (-self._efficiency(b, need), b.job.key, b.tasks[0].uid) else 1
 
     def _efficiency(self, bundle: _Bundle, need: FloatArray) -> float:
-        """Return the fraction of `need` that a bundle frees, divided by the fraction that the bundle's whole job
-        requests.
+        """Return what evicting a bundle of victims gains, divided by what it destroys. Higher is better.
 
-        A bundle that does not break its job gets infinity.
+        The gain is the resources that the bundle frees, and the loss is the requests of the bundle's whole job. Both
+        are measured as fractions of `need`, the pending gang's requests. A bundle that does not break its job gets
+        infinity.
         """
         asked = need > 0
         gain = float((np.minimum(self._total(bundle.tasks), need)[asked] / need[asked]).sum())
@@ -191,7 +194,10 @@ class ReferenceGangSearch:
         return None
 
     def _pipeline(self, sub: SubJob, tasks: list[Task], domain: str, statement: Statement) -> bool:
-        """Pipeline all these pods in a domain, or none. Only filters that evictions cannot resolve refuse a node."""
+        """Pipeline all these pods in a domain, or none, and return whether they were pipelined.
+
+        As in Volcano, a filter's refusal is ignored if evictions could resolve it.
+        """
         ssn, job, mark, table = self._ssn, sub.job, statement.mark(), self._ssn.node_table
         errors = RoleErrors() if RoleErrors.are_kept(ssn, "allocate") else None
         for task in tasks:
@@ -220,7 +226,9 @@ class ReferenceGangSearch:
 
 
 def _split(job: Job, tasks: list[Task]) -> list[_Bundle]:
-    """Divide a job's pods into those that it can spare and the rest."""
+    """Divide a job's possible victims into at most two bundles: the pods that the job can spare, and those that its
+    minimums need.
+    """
     tasks = sorted(tasks, key=lambda task: (task.priority, task.uid))
     surplus = gangs.spare(job)
     if surplus < 0:

@@ -1,4 +1,8 @@
-"""Proposes sets of victims that free enough slots: greedily for any size, and by enumeration where offers are few."""
+"""Proposes sets of victims that free enough resources for a gang's pods.
+
+`Greedy` builds one set, and works for any number of possible victims. `Enumeration` lists many sets, if the possible
+victims are few.
+"""
 
 import heapq
 from collections import Counter
@@ -18,21 +22,23 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
 
 FEW_OFFERS: Final = 40
-"""Sets of victims are enumerated only among this many offers."""
+"""Sets of victims are enumerated only if there are at most this many pods and jobs to choose from."""
 
 _Step = tuple[tuple[float, float, float, bool], list[Offer]]
-"""One greedy step: its cost, and the offers to evict.
+"""One step of the greedy choice of victims, which makes room on one node: (its cost, the pods and jobs to evict).
 
-The cost is the work, gangs and pods lost per slot gained, and then whether the node has no pod of an already broken
-segment or sub-group.
+The cost has four fields. The first three are the work, the gangs and the pods lost, each divided by the number of
+pending pods that gain room. The last is False, and so better, if the node runs a pod of a segment or sub-group that has
+already lost a pod.
 """
 
 
 class Greedy:
-    """Chooses victims greedily, freeing one slot after another. A *slot* is the resources for one pending pod.
+    """Chooses victims greedily, making room for a gang's pending pods one after another.
 
-    Each step picks the node with the lowest loss per slot gained. Losses are compared by work, then by gangs, and then
-    by pods. Evicting a gang for one node also frees the gang's other nodes, and the slots there count as gained.
+    Each step picks the node with the lowest loss for each pending pod that gains room. Losses are compared by work,
+    then by gangs, and then by pods. Evicting a gang for one node also frees the gang's other nodes, and the room there
+    counts as gained too.
     """
 
     def __init__(self, ctx: PreemptionContext, slots: Slots, offers: list[Offer]) -> None:
@@ -49,7 +55,9 @@ class Greedy:
         self._gains: dict[tuple[Offer, ...], float] = {}  # since the last eviction
 
     def evict(self, statement: Statement) -> list[Offer]:
-        """Evict until no slot is lacking or no offer helps, and return the offers taken."""
+        """Evict in `statement` until there is room for the gang's minimum, or no further eviction helps. Return what
+        was evicted.
+        """
         heap = [(step[0], row) for row in self._on_row if (step := self._step(row)) is not None]
         heapq.heapify(heap)
         while heap and self._slots.lacking():
@@ -64,7 +72,10 @@ class Greedy:
         return list(self._evicted)
 
     def _take(self, offers: list[Offer], statement: Statement) -> list[int]:
-        """Evict all of the offers or none, and return the rows that have changed."""
+        """Evict all the pods and jobs in `offers`, or none if the plugins refuse one.
+
+        Return the rows of the nodes whose next step must be computed again.
+        """
         mark, rows = statement.mark(), list(freed_by([task for offer in offers for task in offer.tasks]))
         for offer in offers:
             if not offer.evict(self._ctx, statement):
@@ -100,10 +111,10 @@ class Greedy:
         return best
 
     def _cover(self, row: int, short: dict[int, float]) -> list[Offer]:
-        """Return offers on a node that together free the amounts in `short`, or [] if that is impossible.
+        """Return pods and jobs whose eviction frees the amounts in `short` on one node, or [] if that is impossible.
 
-        The set of offers that loses the least work wins. On a tie, a set that breaks no gang is preferred. If there is
-        no such set, as few offers as possible are taken.
+        Two sets are compared, and the one that destroys less work wins. The first avoids breaking gangs, and has as few
+        victims as possible. It wins a tie. The second is chosen by work alone.
         """
         available = [
             (offer, _still_held(offer, row) if offer.is_whole and offer.job in self._shrunk else amounts)
@@ -144,9 +155,11 @@ def _still_held(offer: Offer, row: int) -> dict[int, float]:
 def _largest_first(
     offers: list[tuple[Offer, dict[int, float]]], short: dict[int, float]
 ) -> tuple[list[Offer], dict[int, float]]:
-    """Choose offers, the most useful first, until the amounts in `short` are freed.
+    """Choose victims until the amounts in `short` are freed, each time the one that frees most of what is still
+    missing.
 
-    No job loses more single pods than it can spare. Return the chosen offers and the amounts that are still missing.
+    `offers` pairs each pod or job with what it frees on the node. No job loses more single pods than it can spare.
+    Return (the chosen victims, the amounts that are still missing).
     """
     taken: list[Offer] = []
     while short and offers:
@@ -161,7 +174,9 @@ def _largest_first(
 
 
 def _most_useful(offers: list[tuple[Offer, dict[int, float]]], short: dict[int, float]) -> int:
-    """Return the position of the first offer that covers the largest part of a shortfall."""
+    """Return the index in `offers` of the first pod or job that frees the largest part of the missing amounts in
+    `short`.
+    """
     best, most = 0, 0.0
     for number, (_, amounts) in enumerate(offers):
         part = covered(amounts, short)
@@ -173,15 +188,19 @@ def _most_useful(offers: list[tuple[Offer, dict[int, float]]], short: dict[int, 
 
 
 class Enumeration:
-    """Lists the sets of victims that free enough slots. It stops when `budget` sets have been counted."""
+    """Lists the sets of victims that free enough resources for a gang.
+
+    `budget` is how many more sets it may examine.
+    """
 
     def __init__(self, budget: int) -> None:
         self.budget = budget
 
     def breaking(self, count: int, slots: Slots, offers: list[Offer], extra: int) -> list[list[Offer]]:
-        """Return the sets of offers that free enough slots and break exactly `count` gangs.
+        """Return the sets of victims from `offers` that free enough for the gang, and break exactly `count` running
+        gangs.
 
-        Each set has the fewest other offers that suffice, or up to `extra` more.
+        Besides these gangs, each set has as few other victims as suffice, or up to `extra` more.
         """
         whole, spared = [offer for offer in offers if offer.breaks], [offer for offer in offers if not offer.breaks]
         if len(offers) > FEW_OFFERS or comb(len(whole), count) > self.budget:

@@ -1,6 +1,7 @@
 """Counts how many of a gang's pods would fit a domain without some victims, by resource requests alone.
 
-The count is an upper bound. It is much cheaper than a dry run, so it ranks the sets of victims that are worth one.
+The count is an upper bound, and much cheaper than a dry run. It is used to pick the sets of victims that are worth a
+dry run. In this module, a *slot* is the room for one pending pod on a node.
 """
 
 from collections.abc import Iterable
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
     from vcsched.search.rules import Ask
 
 Freed = dict[int, dict[int, float]]
-"""Node row -> resource column -> amount."""
+"""The resources that evictions would free: node row -> resource column -> amount."""
 
 
 class PendingPods:
@@ -43,10 +44,11 @@ class PendingPods:
             self.usable[rows[ssn.reservations.reserved_for_others(ask, rows)]] = False
 
     def rule_out_unchanging(self, ssn: Session, with_victims: IntArray) -> None:
-        """Mark a node as unusable if no pod will leave the node and the pending pods' held resources do not fit there.
+        """Remove from `usable` the nodes that refuse these pods' held resources, such as devices, and that no pod will
+        leave.
 
-        Held resources are, for example, devices. Comparing amounts alone misses such nodes: the free memory of shared
-        GPUs may be spread over several cards.
+        `with_victims` are the nodes from which a pod might be evicted. Comparing amounts alone would miss such a
+        refusal. For example, a node may have enough free GPU memory, but spread over several cards.
         """
         if not self.ask.task.held or self.ask.task.nominated:
             return
@@ -58,7 +60,7 @@ class PendingPods:
                     self.usable &= ~stays | (column.codes == 0)
 
     def at_most(self, slots: FloatArray) -> FloatArray:
-        """Return how many of the slots of each node these pods could take."""
+        """Return `slots`, the number of these pods that fit each node, capped at the number that may share one node."""
         return np.minimum(slots, self.count - max(0, self.exclusive - 1))
 
     def slots(self, free: FloatArray) -> FloatArray:
@@ -93,7 +95,9 @@ def freed_by(tasks: Iterable[Task]) -> Freed:
 
 
 class Slots:
-    """The free slots of a node set for each shape of a gang. Call `update` for the nodes whose pods have changed."""
+    """Counts how many pods of each of a gang's shapes fit a node set. Call `update` for the nodes whose pods have
+    changed.
+    """
 
     def __init__(self, ssn: Session, shapes: list[PendingPods], minimum: int, nodes: NodeSet) -> None:
         self._ssn, self.shapes, self._minimum = ssn, shapes, minimum
@@ -105,8 +109,8 @@ class Slots:
         self._totals = [float(slots.sum()) for slots in by_row]
 
     def lacking(self, freed: Freed | None = None) -> float:
-        """Return how many pods of the gang's minimum do not fit yet, now or once the amounts in `freed` are free
-        too.
+        """Return for how many pods of the gang's minimum there is no room. The amounts in `freed`, if given, count as
+        free.
         """
         fitting = 0.0
         for number, wanted in enumerate(self.shapes):
@@ -117,7 +121,7 @@ class Slots:
         return max(0.0, self._minimum - fitting)
 
     def update(self, rows: Iterable[int]) -> None:
-        """Count the slots of these nodes again."""
+        """Count again how many pods fit these nodes, after their pods have changed."""
         for row in rows:
             for number, slots in enumerate(self._by_row):
                 now = self._on(number, row, {})
@@ -125,8 +129,9 @@ class Slots:
                 slots[row] = now
 
     def shortfall(self, number: int, row: int) -> dict[int, float]:
-        """Return what a node lacks to fit one more pod of the shape with this index; {} if that would not help the
-        gang.
+        """Return the amounts that a node lacks to fit one more pod of the shape `self.shapes[number]`.
+
+        Return {} if such pods cannot use the node, or if there is already room for all of them.
         """
         wanted, future = self.shapes[number], self._ssn.node_table.cells.future
         if not self._usable[number][row] or self._totals[number] >= wanted.count:

@@ -1,9 +1,11 @@
-"""SchedulerCache: the scheduler's cluster state; all input and output goes through it.
+"""`SchedulerCache`, which owns the cluster state. All events from the API server, and all writes to it, go through it.
 
-Belongs to the session thread. `drain` takes in everything that arrived on the link; `begin_session` brings
-derived sums up to date; binder, evictor and status writer turn a session's decisions into messages. What a
-session writes is assumed until the reply or the watch confirms it, and reverts on final failure
-(docs/design.md#one-owner).
+Only the session thread uses the cache. `drain` applies the messages that have arrived on the link. `begin_session`
+brings the derived sums up to date. The binder, the evictor and the status writer turn a session's decisions into
+messages.
+
+The cluster state shows a write as done from the moment it is sent. The reply or the watch confirms the write later. If
+the write fails for good, its effect is undone (docs/design.md#one-owner).
 """
 
 import logging
@@ -149,11 +151,14 @@ class SchedulerCache:
             self.cluster_state.add_part(part)
 
     def part[T](self, kind: type[T]) -> T:
-        """Return the instance of a policy, an allocator or a writer; see `ClusterState.part`."""
+        """Return this cache's one instance of the class `kind`, such as a policy or an allocator.
+
+        See `ClusterState.part`.
+        """
         return self.cluster_state.part(kind)
 
     def configure(self, configuration: Configuration) -> None:
-        """Pass a new scheduler configuration to the resources and the policies."""
+        """Pass a new scheduler configuration to the kinds of held resources and to the policies."""
         for kind in self.cluster_state.held.kinds:
             kind.configure(configuration)
         for policy in self.policies:
@@ -162,7 +167,7 @@ class SchedulerCache:
     # ------------------------------------------------------------------ in
 
     def drain(self) -> bool:
-        """Apply all messages that have arrived from the I/O side, and return whether the cluster state changed."""
+        """Apply all messages that have arrived from the I/O process, and return whether the cluster state changed."""
         messages = self.link.drain()
         if self.on_events is not None:
             self.on_events(messages)
@@ -200,7 +205,10 @@ class SchedulerCache:
         return changed
 
     def _upsert(self, obj: Any) -> None:
-        """Take in one object. An error in it affects that object only."""
+        """Apply an added or changed API object.
+
+        An exception suspends only the job, queue or node that the object belongs to.
+        """
         try:
             self._read(obj)
         except Exception as error:
@@ -253,12 +261,12 @@ class SchedulerCache:
                 self.record_flaw(queues.kind_of(queue.name), queue.name, flaw)
 
     def read_node_again(self, node: Node) -> None:
-        """Take in a node's object once more."""
+        """Apply a node's last seen Node object to the cluster state again."""
         if self.cluster_state.nodes_by_name.get(node.name) is node:
             self._upsert(node.obj)
 
     def _refuse_unread(self, message: Unreadable) -> None:
-        """Record that the I/O side could not parse an object. The last valid version of the object stays in force."""
+        """Record that the I/O process could not parse an object. The object's last valid version stays in force."""
         resource = KINDS[message.kind]
         if self.record_flaw(resource.kind, message.key, message.reason):
             namespace, _, name = message.key.rpartition("/")
@@ -278,7 +286,10 @@ class SchedulerCache:
                 self.cluster_state.object_faults.add(subject, error)
 
     def _wrote(self, message: Wrote) -> bool:
-        """Handle the result of a write. If the reply contains the object, it is taken in like a watch event."""
+        """Handle the result of a write, and return whether the cluster state may have changed.
+
+        If the reply contains the written object, that object is applied like a watch event.
+        """
         if message.ok and message.obj is not None and type(message.obj) in self._handlers:
             self._upsert(message.obj)
         about = self.outbox.about(message.no)
@@ -292,9 +303,9 @@ class SchedulerCache:
         return not message.ok or message.obj is not None
 
     def flush(self) -> None:
-        """Pass all decided writes to the I/O side.
+        """Send the queued writes to the I/O process.
 
-        Binds that wait for volumes and evictions that are not due stay behind.
+        Writes that are not ready stay queued, such as binds that wait for volumes, and delayed evictions.
         """
         self.cluster_state.held.settle()
         if self.binder.intents is not None:
@@ -316,7 +327,10 @@ class SchedulerCache:
         yield from (task.pod for task in cluster_state.tasks.values() if not task.is_placeholder)
 
     def detach(self) -> Link:
-        """Cut the cache off from the API server, for a trial in a copy of the process; returns its new link."""
+        """Cut the cache off from the API server, for a trial in a forked copy of the process.
+
+        Return a new link that is connected to nothing. All further writes go to that link.
+        """
         self.link = Link()
         self.on_events = None
         self.cluster_state.held.simulate()
@@ -355,11 +369,12 @@ class SchedulerCache:
         self._update_sums()
 
     def _settle_jobs_and_queues(self) -> None:
-        """Update derived gangs and NamespaceQueues, and expire overdue terminating pods.
+        """Update the state that depends on several API objects, and that no single event handler can maintain.
 
-        Derived gangs and NamespaceQueues are updated here because each depends on several objects. Rolling updates and
-        stages are handled first, because they change what gangs need.
+        That is: gang minimums during rolling updates, the placeholders of later stages, derived gangs, and
+        NamespaceQueues.
         """
+        # Rolling updates and stages come first, because they change which pods a gang needs.
         self.rollouts.refresh()
         self.placeholders.expire()
         self.derived.settle()
@@ -367,10 +382,7 @@ class SchedulerCache:
             self.namespace_queues.refresh()
 
     def _settle_tables(self) -> None:
-        """Drop unused rows, log entries and counters, and update what pods are charged.
-
-        GPU types come last, because they split the final charges.
-        """
+        """Drop unused node rows, log entries and pod counters, and update the charges for held resources and GPUs."""
         cluster_state = self.cluster_state
         compact_if_due(cluster_state)
         cluster_state.room_log.trim(LOGGED)
@@ -378,10 +390,14 @@ class SchedulerCache:
         cluster_state.freed_log.trim(LOGGED)
         cluster_state.counters.sweep()
         cluster_state.held.begin_session()
+        # This comes last, because it divides the final GPU charges among the types.
         cluster_state.gpu_types.settle()
 
     def _update_sums(self) -> None:
-        """Recompute what the changed jobs reserve in their queues. It comes last, since every step may change jobs."""
+        """Recompute what the changed jobs reserve in their queues.
+
+        This must be the last step of `begin_session`, since every other step may change jobs.
+        """
         cluster_state = self.cluster_state
         if cluster_state.object_faults.stopped:
             cluster_state.object_faults.stop_queued_jobs()
@@ -403,7 +419,10 @@ class SchedulerCache:
         pods.read_again(self, [task for task in tasks if not task.pod.metadata.annotations.get(GROUP_NAME)])
 
     def set_shape_keys(self, keys: Iterable[ShapeKey]) -> None:
-        """Set what plugins add to the forms of pods, and read all pods again if that changed."""
+        """Set the functions by which plugins tell apart pods that would otherwise share a form.
+
+        If the functions have changed, the forms of all pods are computed again.
+        """
         keys = tuple(keys)
         if keys == self.forms.shape_keys:
             return
@@ -413,9 +432,10 @@ class SchedulerCache:
     # ------------------------------------------------------------------ bad input
 
     def record_flaw(self, kind: str, key: str, flaw: str) -> bool:
-        """Record why an object is invalid, for `explain` and the metric; an empty `flaw` clears the record.
+        """Record why an API object is invalid, for `vcsched explain` and the metrics.
 
-        Return whether the flaw is new, in which case it is also logged.
+        `flaw` is the reason, or "" if the object is valid again. Return whether the reason is new, in which case it is
+        also logged.
         """
         name = (kind, key)
         if self.refused.get(name, "") == flaw:
@@ -428,9 +448,10 @@ class SchedulerCache:
         return True
 
     def resources_came(self) -> None:
-        """Reread the objects that were refused because a resource name got no table column.
+        """Validate the invalid pods, PodGroups and queues again, after the set of known resources has changed.
 
-        Call this when a node offers a new resource, or when columns were freed.
+        An object can be invalid because it requests a resource that no node offers, and the table columns for such
+        resources are used up. Call this when a node offers a new resource, or when columns were freed.
         """
         pods.read_again(self, [task for task in self.cluster_state.tasks.values() if task.flaw])
         for kind, key in list(self.refused):
@@ -442,7 +463,7 @@ class SchedulerCache:
                     self.record_flaw(kind, key, queues.read_limits(self, queue))
 
     def warn_about(self, obj: Any, flaw: str) -> None:
-        """Send a warning event about an invalid field of an API object."""
+        """Send a warning event about the API object `obj`. `flaw` is the message, which says what is invalid."""
         self._tell(_reference_to(obj), flaw)
 
     def _tell(self, about: Reference, flaw: str) -> None:

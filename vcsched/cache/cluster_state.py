@@ -1,8 +1,8 @@
 """The cluster state: all objects and tables of the cluster, in one place, owned by the session thread.
 
-It holds and indexes objects; only `sums.accounting` changes sums. The index sets contain the jobs and queues that a
-session has to look at, so that its cost depends on changes and not on the size of the cluster
-(docs/design.md#incremental-sums).
+`ClusterState` only stores and indexes objects; `sums.accounting` changes the sums. Indexes such as `touched` and
+`placeable` list the jobs and queues that a session has to examine. A session's cost thus depends on how much has
+changed, and not on the size of the cluster (docs/design.md#incremental-sums).
 """
 
 from collections import deque
@@ -64,7 +64,10 @@ class Priorities:
 
 @mypyc_attr(weakrefs=True)
 class ClusterState:
-    """Everything the scheduler knows. `nodes` is the node table, `node_at[row]` the node of a row."""
+    """The scheduler's copy of the cluster's objects, with sums and indexes over them.
+
+    `nodes` is the node table, and `node_at[row]` is the node in a row of that table.
+    """
 
     counters: PodCounters
     gpu_types: ResourceTypes
@@ -143,13 +146,18 @@ class ClusterState:
         self.attribute_columns: dict[Callable[[Node], Any], InternColumn[Any]] = {}
 
     def add_part[T](self, part: T) -> T:
-        """Register the one instance of a class, such as a policy or an allocator, and return it."""
+        """Register an object, such as a policy or an allocator, so that `part` finds it by its class.
+
+        Return the object.
+        """
         self._parts[type(part)] = part
         return part
 
     def part[T](self, kind: type[T]) -> T:
-        """Return the registered instance of a class. The caller has to import that class, so the import rules see who
-        uses which part."""
+        """Return the one registered instance of the class `kind`, such as a policy or an allocator.
+
+        Looking it up by class makes the caller import that class, so the import rules check who may use it.
+        """
         found: T = self._parts[kind]
         return found
 
@@ -166,7 +174,7 @@ class ClusterState:
     # -- nodes, as rows
 
     def new_node_row(self, node: Node) -> None:
-        """Put a node into `node_at` under its row, and read its attributes into the columns in use."""
+        """Register a new node by its row and by its name, and fill in its cells of the label and attribute columns."""
         while len(self.node_at) <= node.row:
             self.node_at.append(None)
         self.node_at[node.row] = node
@@ -181,7 +189,7 @@ class ClusterState:
             attributes.set(node.row, read(node))
 
     def label(self, key: str) -> InternColumn[str | None]:
-        """Return the interned column with each node's value of a label; None for a node without it."""
+        """Return the column with each node's value of the label `key`. A node without the label has the value None."""
         column = self.label_columns.get(key)
         if column is None:
             column = self.label_columns[key] = InternColumn(self.nodes.capacity)
@@ -191,7 +199,10 @@ class ClusterState:
         return self._covering(column)
 
     def attribute(self, read: Callable[[Node], Any]) -> InternColumn[Any]:
-        """Return the column with the result of `read(node)` for each node. `read` must be a module-level function."""
+        """Return the column with the result of `read(node)` for each node.
+
+        The column is cached with `read` as its key, so pass a module-level function and not a new lambda on each call.
+        """
         column = self.attribute_columns.get(read)
         if column is None:
             column = self.attribute_columns[read] = InternColumn(self.nodes.capacity)
@@ -222,7 +233,7 @@ class ClusterState:
     # -- jobs
 
     def charged_to_jobs(self) -> Cells:
-        """Return what each job is charged, by resource column and job row."""
+        """Return the summed requests of each job's placed and pipelined pods, as `[resource column][job row]`."""
         return self.job_table.cells.charged
 
     def pending_jobs(self) -> Mapping[str, Job]:
@@ -238,10 +249,10 @@ class ClusterState:
         return self._waiting
 
     def end_session(self) -> None:
-        """Start new sets of changed jobs and queues at the end of a session.
+        """Start new, empty sets of changed jobs and queues at the end of a session.
 
-        The changed jobs are kept in `earlier` for one more session. So code that ran early in the session still learns
-        of the later changes.
+        The old set of jobs stays in `earlier` for one more session. Code that runs early in a session finds there the
+        jobs that changed after its previous run.
         """
         self.pending_jobs()
         self.earlier = self.touched
@@ -266,8 +277,8 @@ class ClusterState:
     def news(self) -> dict[str, Job]:
         """Return the jobs that plugins must read in this session, by key.
 
-        These are the changed jobs. The first call after a configuration reload also returns every job that is in a
-        queue.
+        Normally these are the jobs that have changed. The first call after a configuration reload also returns every
+        job that is in a queue, because the new plugins know none of them.
         """
         if not self._is_renewed:
             return self.touched
@@ -275,7 +286,7 @@ class ClusterState:
         return {**self.attached, **self.touched}
 
     def review(self) -> None:
-        """Mark up to `REVIEWED` running jobs as changed, so that they are re-examined after a configuration reload."""
+        """Mark up to `REVIEWED` running jobs as changed, if they were not examined since a configuration reload."""
         for _ in range(min(REVIEWED, len(self.settled))):
             job = self.settled.popleft()
             if self.attached.get(job.key) is job:

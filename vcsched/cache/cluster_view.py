@@ -1,7 +1,7 @@
-"""What plugins may read of the cluster beyond jobs, queues, nodes and their sums: `ssn.cluster`.
+"""The read-only interface `ssn.cluster`, through which plugins read the cluster state.
 
-It is the cluster state itself, typed without the methods that change it. So reading costs nothing, and mypy rejects
-writes.
+`ssn.cluster` is the `ClusterState` object itself, under a type that lacks the methods which change it. Nothing is
+copied, and mypy rejects writes.
 """
 
 from collections.abc import Collection, Mapping
@@ -33,20 +33,23 @@ class PodCounts(Protocol):
 
     @property
     def topology(self) -> Topology:
-        """The domains of nodes, by label."""
+        """The topology domains, such as zones or hosts, into which each node label divides the nodes."""
 
     def relations(self, match: frozenset[int]) -> Relations:
-        """Return the affinity terms and needs that apply to pods of a shape, given the shape's `match`."""
+        """Return the pod counters that decide about a pod's inter-pod affinity and topology spread.
+
+        `match` is the pod's `Shape.match`.
+        """
 
     def rule_of(self, form: Form) -> PodAffinityRule:
         """Return the pod affinity and anti-affinity terms of a form."""
 
     def use_default_spread(self) -> None:
-        """Start counting for pods without spread constraints too, so that their default spread can be scored."""
+        """Start counting pods for the default topology spread, which applies to pods without spread constraints."""
 
 
 class PassedOverJobs(Protocol):
-    """The admitted jobs that cannot start now, and whose minimum resources are therefore no longer reserved."""
+    """The admitted jobs that cannot start now. Their queues no longer reserve their minimum resources for them."""
 
     @property
     def jobs(self) -> Mapping[str, Job]: ...
@@ -70,16 +73,19 @@ class HealthView(Protocol):
         """Whether faults or maintenance currently keep any pod off a node, or make it prefer other nodes."""
 
     def exposure(self, task: Task) -> Exposure:
-        """Return which faults and maintenance affect a pod. The result is part of the pod's shape."""
+        """Return the nodes on which a pod's owner has had failures, and the maintenance that would interrupt the pod.
+
+        The result is part of the pod's shape.
+        """
 
     def runs_into(self, task: Task) -> float:
         """Return the unix time at which a maintenance would interrupt a pod that starts now.
 
-        If several maintenances would, return the latest start. See `Exposure.runs_into`.
+        If several maintenances would, return the start of the latest. If none would, return -inf.
         """
 
     def version(self) -> object:
-        """Return a value that changes when `runs_into` may differ for a pod that has not changed."""
+        """Return a value that changes whenever `runs_into` may give another result for an unchanged pod."""
 
     def needed_s(self, task: Task) -> float:
         """Return how long a pod's node must stay up: its run time or, if that is unknown, the maintenance lead time."""
@@ -161,11 +167,11 @@ class ClusterView(Cluster, Protocol):
 
     @property
     def job_log(self) -> ChangeLog[Job]:
-        """The jobs that changed. Follow it with a `Cursor`."""
+        """The log of the jobs that have changed. Read it with a `Cursor`."""
 
     @property
     def queue_log(self) -> ChangeLog[Queue]:
-        """The queues whose jobs or sums changed. Follow it with a `Cursor`."""
+        """The log of the queues whose jobs or sums have changed. Read it with a `Cursor`."""
 
     @property
     def node_log(self) -> RowLog:

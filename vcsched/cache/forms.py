@@ -1,7 +1,8 @@
-"""Interns forms and requests, so that pods of one template share them (docs/design.md#shapes).
+"""Interns the forms, requests and shapes of pods, so that the pods of one template share the same instances.
 
-This module defines the key of a form: two pods with the same key get the same answer from every filter and score. Names
-of volumes and mounts are left out, since a token volume has a random name.
+This module decides which fields of a pod make up its form: pods of one form must get the same answer from every filter
+and score. The names of volumes and mounts are left out. Otherwise no two pods would share a form, because each pod's
+service account token volume has a random name (docs/design.md#shapes).
 """
 
 from typing import TYPE_CHECKING, Any
@@ -47,8 +48,8 @@ class UnreadPod(Exception):
 class Forms:
     """Interns the forms and requests of pods, so that equal ones share one instance.
 
-    `shape_keys` has the functions by which enabled plugins add to the key of a form. Entries are weak, since every job
-    may bring its own: a form or request is dropped with its last pod.
+    `shape_keys` has functions from the enabled plugins. Pods get different forms if one of these functions returns
+    different values for them. A form or request is referenced weakly, and is dropped with its last pod.
     """
 
     def __init__(self, space: Space, *, compares_tolerations: bool = False) -> None:
@@ -97,9 +98,10 @@ class Forms:
         return found
 
     def forget(self, resources: set[str]) -> None:
-        """Drop the interned requests that name any of `resources`, because these resources have lost their columns.
+        """Drop the interned requests that name any of `resources`.
 
-        The weak references are not enough, since some cache may keep such a request alive.
+        Call this when these resources lose their table columns. Such a request has outdated column numbers. It may
+        still be interned although its pods are gone, because another cache refers to it.
         """
         for table in (self._read, self._requests):
             for key, request in list(table.items()):
@@ -109,7 +111,8 @@ class Forms:
     def with_claims(self, request: Request) -> Request:
         """Return `request` as it applies to a pod with ResourceClaims: the same amounts, but never best effort.
 
-        So the pod's gang waits for the pod, and the queue's limits apply to it.
+        A gang does not wait for its best-effort pods, and queue limits ignore them. Neither is right for a pod with
+        devices.
         """
         return self._replaced(request, {}, None) if request.best_effort else request
 
@@ -145,15 +148,15 @@ class Forms:
         return found
 
     def nothing_asked(self) -> Request:
-        """Return the stand-in request for a pod whose own request is invalid. It asks for one pod slot.
+        """Return the stand-in request for a pod whose own request is invalid.
 
-        The stand-in is not best effort. A pending best-effort pod counts as ready for its gang, but this pod can never
-        be placed.
+        It requests only 1 of the resource `pods`. The stand-in is not best effort. Otherwise the pod would count
+        towards its gang's minimum, although it can never be placed.
         """
         return self._nothing
 
     def extra(self, pod: Pod) -> tuple[Hashable, ...]:
-        """Return the values that plugins add to the key of a pod's form. Raises `UnreadPod`."""
+        """Return the result of each function in `shape_keys` for a pod. Raises `UnreadPod` if a function fails."""
         extra: list[Hashable] = []
         for key in self.shape_keys:
             try:
@@ -165,7 +168,7 @@ class Forms:
         return tuple(extra)
 
     def form(self, pod: Pod, request: Request, extra: tuple[Hashable, ...] = ()) -> Form:
-        """Return the interned form of a pod, given its request and the result of `extra`."""
+        """Return the interned form of a pod. Pass the results of the methods `request` and `extra` for that pod."""
         spec = pod.spec
         containers = spec.containers
         inits = spec.init_containers
@@ -204,7 +207,10 @@ class Shapes:
         self._is_by_queue = False  # stays set, because tasks may still have such shapes
 
     def set_queue_keys(self, keys: tuple[Callable[[Queue], Hashable], ...]) -> None:
-        """Set what plugins add to the shapes of pods from their queues."""
+        """Set the functions by which plugins make a pod's shape depend on its queue.
+
+        Two pods get different shapes if one of the functions returns different values for their queues.
+        """
         self._queue_keys = keys
         self._is_by_queue = self._is_by_queue or bool(keys)
 

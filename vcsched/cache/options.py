@@ -41,5 +41,5 @@ class CacheOptions:
 
     @property
     def component(self) -> str:
-        """Name that events and the eviction condition carry."""
+        """The scheduler's name in events and in the condition of an evicted pod."""
         return self.scheduler_names[0] if len(self.scheduler_names) == 1 else "volcano"

@@ -52,16 +52,23 @@ class Policy:
     def hold_reason(self, pod: Pod) -> str:
         """Return why a pod may not start, or "". Users see the text with the reason code `invalid`.
 
-        The cache asks again whenever the pod changes. If the answer changes for another reason, call `read_again` of
-        `cache.handlers.pods` with the affected tasks.
+        The cache calls this again whenever the pod changes. If the result changes while the pod stays the same, the
+        policy must pass the affected tasks to `cache.handlers.pods.read_again`.
         """
         return ""
 
     def begin_session(self) -> None:
-        """Update the jobs that have changed or are due. The sums and the rows of nodes are updated afterwards."""
+        """Do this policy's work before a session, such as updating changed jobs or checking time limits.
+
+        Queue sums and node row numbers may still change afterwards. Code that needs the node table belongs in
+        `nodes_settled`.
+        """
 
     def nodes_settled(self) -> None:
-        """Read the node table, if needed. It is called once rows and columns are fixed for the coming session."""
+        """Do the work before a session that needs the node table.
+
+        This is called after `begin_session`, once the table's rows and columns are fixed for the coming session.
+        """
 
 
 def tell_policies(cache: SchedulerCache, isolation: Isolation, call: Callable[[Policy], None]) -> None:

@@ -1,7 +1,8 @@
-"""NodeShards: which nodes this scheduler may use, and the status that tells the others (spec 02 §21.2).
+"""NodeShards, which divide the nodes among several schedulers (spec 02 §21.2).
 
-The status is compared with what it should be after every change, and written until the API server agrees. A node that
-leaves the shard stays in `nodesInUse` until the binds to it have ended.
+This module works out which nodes this scheduler may use. It publishes them in the status of the scheduler's own
+NodeShard, where the other schedulers read them, and repeats a failed write. A node that leaves the shard stays in
+`nodesInUse` until the binds to it have ended.
 """
 
 from collections.abc import Callable
@@ -20,9 +21,9 @@ _RETRY_S: Final = 5.0
 
 
 class Shards:
-    """Tracks the NodeShards, and writes the status of this scheduler's own.
+    """Tracks all NodeShards, and writes the status of the NodeShard that belongs to this scheduler.
 
-    `usable` has the names of the nodes that our shard wants and no other shard uses.
+    `usable` has the names of the nodes that are in our shard's `nodesDesired` and that no other shard uses.
     """
 
     def __init__(self, name: str, outbox: Outbox, cluster_state: ClusterState, clock: Callable[[], float]) -> None:
@@ -39,11 +40,11 @@ class Shards:
         self._retry_at = 0.0
 
     def changed(self) -> None:
-        """Note that `objects` has changed."""
+        """Note that a NodeShard in `objects` was added, changed or deleted."""
         self._is_stale = self._is_due = True
 
     def refresh(self, steady: float) -> None:
-        """Update `usable`, and write the status if it differs. Called when a session begins."""
+        """Update `usable`, and write our NodeShard's status if it is out of date. Called when a session begins."""
         own = self.objects.get(self.name)
         if self._is_stale:
             self._is_stale = False

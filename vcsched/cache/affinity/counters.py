@@ -1,7 +1,7 @@
 """Pod counters: for each node, how many of its pods an affinity term or a spread constraint selects.
 
-`sums.accounting` reports every task that becomes visible to filters on a node, or stops being visible. Filters and
-scores read the counts as sums over topology domains.
+`sums.accounting` reports every task that is put on a node or taken off it. A pod that a session evicts counts as taken
+off. Filters and scores read the counts as sums over topology domains.
 
 Nothing is counted until a placed pod has an affinity term or a pending pod needs a count. At that point all placed pods
 are indexed once. Each counter is filled from the index when the counter is first needed.
@@ -42,8 +42,9 @@ A pod may have any number, and each term is compared with all other pods.
 class PodCounters:
     """Counts, per node, the pods that affinity terms and spread constraints select.
 
-    Readers call `match` and `relations`. The cache reports changes through the methods from `placed` to
-    `workload_changed`. `version` changes whenever the result of `match` may have changed for some pod.
+    To get the counters that matter for a pod, call `relations(match(task))`. `version` changes whenever the result of
+    `match` may have changed for some pod. The cache reports changes of pods, nodes, namespaces and workloads through
+    `placed`, `removed` and the like.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -71,7 +72,7 @@ class PodCounters:
     # ------------------------------------------------------------------ called by accounting and handlers
 
     def placed(self, task: Task, row: int) -> None:
-        """Count a task that has become visible to filters on the node in `row`."""
+        """Start counting a task that was put on the node in `row`, or whose eviction from that node was undone."""
         if not self.active:
             if task.form.spec.affinity is None or not self._owned_terms(task.form):
                 return
@@ -80,7 +81,7 @@ class PodCounters:
             self._place(task, row)
 
     def removed(self, task: Task, row: int) -> None:
-        """Stop counting a task that is no longer visible to filters on its node."""
+        """Stop counting a task that was taken off the node in `row`, or that the current session has evicted."""
         if self.active:
             pod = self._pods.pop(task.uid)
             if pod is not None:
@@ -120,13 +121,13 @@ class PodCounters:
             self.version += 1
 
     def use_default_spread(self) -> None:
-        """Start counting for pods without spread constraints, because a plugin scores their default spread."""
+        """Start counting pods for the default topology spread, which applies to pods without spread constraints."""
         if not self._needs.spreads_by_default:
             self._needs.spreads_by_default = True
             self.version += 1
 
     def count_all_preferred(self, wanted: bool) -> None:
-        """Set whether all preferred terms of a pod count, or only the `MOST_PREFERRED` heaviest ones."""
+        """Set whether all preferred affinity terms of a pod count, or only the `MOST_PREFERRED` heaviest ones."""
         most = math.inf if wanted else MOST_PREFERRED
         if most != self._most_preferred:
             self._most_preferred = most
@@ -141,10 +142,11 @@ class PodCounters:
     # ------------------------------------------------------------------ read by the framework and plugins
 
     def match(self, task: Task) -> frozenset[int]:
-        """Return a pod's match: a set of ids that sums up how the pod relates to other pods.
+        """Return a set of ids for the affinity terms and spread constraints that concern a pod.
 
-        The set has the id of the pod's own `Needs`, and the id of each `Term` that selects the pod. Pods with equal
-        matches get equal results from affinity and spread rules.
+        It is called the pod's *match*. One id stands for all of the pod's own terms and constraints (`Needs`). Each
+        further id stands for a term of other pods that selects this pod (`Term`). Pods with equal matches get equal
+        results from affinity and spread rules.
         """
         if self._scopes_are_old:
             self._find_scopes()
@@ -161,7 +163,10 @@ class PodCounters:
         return frozenset(numbers) if numbers else NOTHING
 
     def relations(self, match: frozenset[int]) -> Relations:
-        """Return the affinity terms and needs for a set of ids from the method `match`."""
+        """Return the pod counters that decide about a pod's inter-pod affinity and topology spread.
+
+        `match` is the result of the method `match` for that pod.
+        """
         found = self._relations.get(match)
         if found is None:
             terms = [self._term_of[number] for number in sorted(match) if number in self._term_of]
@@ -171,9 +176,10 @@ class PodCounters:
         return found
 
     def repelling(self, match: frozenset[int], row: int) -> list[Task]:
-        """Return the pods that keep a new pod off the node in `row` by required anti-affinity.
+        """Return the pods on other nodes that keep a new pod off the node in `row` by required anti-affinity.
 
-        `match` is the new pod's result of the method `match`. Only pods on other nodes are returned.
+        An example is a pod in the same zone, if the term's topology key is the zone. `match` is the result of the
+        method `match` for the new pod.
         """
         relations = self.relations(match)
         found: dict[Task, None] = {}
@@ -198,7 +204,7 @@ class PodCounters:
         return rule
 
     def sweep(self) -> None:
-        """Drop the cached sums between sessions; they are recomputed when read.
+        """Free memory between sessions: drop the cached sums of pod counts per domain, which are recomputed when read.
 
         Every `SWEEP_EVERY` sessions, also drop the counters that were not read during that period.
         """
@@ -296,7 +302,7 @@ class PodCounters:
     # ------------------------------------------------------------------ verification
 
     def verify(self) -> None:
-        """Recompute everything from the tasks on the nodes. Raises `AssertionError` with what differs."""
+        """Recompute all counts from the tasks on the nodes, and raise `AssertionError` if a stored count differs."""
         if not self.active:
             return
         if self._scopes_are_old:

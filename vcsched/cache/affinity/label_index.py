@@ -1,8 +1,8 @@
 """Indexes that find the selectors which match a pod, and the pods which match a selector, without comparing all pairs.
 
-Nearly every selector requires some label to have one value. It is indexed under that pair, and a pod looks up its own
-labels only. In the other direction, pods are indexed by namespace and by each label key that selectors use.
-See docs/design.md#caches.
+Nearly every selector requires one particular label, such as `app=web`. The selector is indexed under that label, so
+only a pod's own labels need to be looked up. In the other direction, pods are indexed by namespace and by each label
+key that selectors use. See docs/design.md#caches.
 """
 
 from collections.abc import Iterable, Iterator
@@ -11,7 +11,10 @@ from typing import Any, Protocol
 from vcsched.model.rules.selectors import LabelRule, Labels, Selector
 
 type _Drawer[T] = dict[T, LabelRule | None]
-"""The entries under one label pair, with the remaining requirements of their selectors; None: no more requirements."""
+"""The entries whose selectors require one particular label, such as `app=web`.
+
+Each entry maps to the rule that a pod must match as well, or to None if that label is enough.
+"""
 
 
 class SelectorIndex[T]:
@@ -38,7 +41,10 @@ class SelectorIndex[T]:
             self._by_key.pop(selector.index_key[0], None)
 
     def _places(self, selector: Selector) -> Iterator[tuple[dict[Any, _Drawer[T]], Any]]:
-        """Yield (table, key) for each index entry of a selector; nothing if the selector can match no pod."""
+        """Yield each (dictionary, key) under which a selector is indexed, one for each namespace that it covers.
+
+        Yield nothing if the selector can match no pod.
+        """
         if selector.is_nobody:
             return
         pair = selector.index_key

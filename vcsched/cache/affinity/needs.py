@@ -1,13 +1,15 @@
 """Computes each pod's `Needs`: the counts of other pods that its affinity terms and spread constraints read.
 
-Equal needs get the same id, so that their pods share results. A pod's needs follow from four inputs:
+Equal `Needs` get the same id, so that pods which have them share filter results and scores. A pod's `Needs` follow from
+four inputs:
 
 - the pod's form;
-- the default spread rule;
+- the selector of its default topology spread;
 - the values of the pod's labels that `matchLabelKeys` names;
 - which of the pod's terms select the pod itself.
 
-The first three are compiled once, so each pod costs a few look-ups. Spec 06 §2.12, §2.16, §3.7.
+The terms are compiled once for each combination of the first three inputs, so a further pod costs only a few look-ups.
+Spec 06 §2.12, §2.16, §3.7.
 """
 
 from collections.abc import Callable, Iterator
@@ -37,10 +39,10 @@ class Itself(NamedTuple):
 
 
 class AffinityTerms:
-    """The compiled affinity terms and spread constraints that a group of pods shares.
+    """The compiled affinity terms and spread constraints of all pods with one form and equal `matchLabelKeys` values.
 
-    The pods have the same form and the same values for `matchLabelKeys`. Their `Needs` can still differ, because a term
-    may select some of the pods but not others. `numbers` maps each such case (an `Itself`) to the id of its `Needs`.
+    These pods can still differ in other labels, so a term may select some of them and not others. `numbers` maps each
+    such case (an `Itself`) to the id of the `Needs` that applies in it.
     """
 
     __slots__ = ("numbers", "rule", "spread")
@@ -63,9 +65,9 @@ class AffinityTerms:
 
 
 class PodNeeds:
-    """Builds the `Needs` of pods, and gives equal needs one id.
+    """Builds each pod's `Needs`, the pod counters that its affinity terms and spread constraints read.
 
-    It takes two callbacks:
+    Equal `Needs` get the same id. The constructor takes two callbacks:
 
     - `question`: returns the counter of the pods that match a selector.
     - `rule_of`: returns the affinity terms of a form.
@@ -114,15 +116,15 @@ class PodNeeds:
         return self._needs.get(number)
 
     def invalidate_terms(self) -> None:
-        """Drop the compiled terms.
+        """Drop the cached, compiled affinity terms of all forms.
 
-        Call this when a namespace selector matches other namespaces than before, when `keep` has dropped ids, or when
-        forms may be gone.
+        Call this when a namespace selector matches other namespaces than before, or when `keep` has dropped ids. Also
+        call it from time to time, since the cache keeps the forms of deleted pods alive.
         """
         self._terms.clear()
 
     def keep(self, wanted: set[Needs]) -> bool:
-        """Drop the ids of all needs except the `wanted` ones, and return whether any were dropped."""
+        """Forget all `Needs` that are not in `wanted`, and return whether any were forgotten."""
         if len(wanted) >= len(self._needs):
             return False
         self._needs = {number: needs for number, needs in self._needs.items() if needs in wanted}

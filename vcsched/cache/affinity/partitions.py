@@ -35,9 +35,9 @@ class Inclusion(NamedTuple):
 
 
 class Topology:
-    """Cache of the partitions of nodes into topology domains, by label key.
+    """Divides the nodes into topology domains, such as zones or hosts, and caches each such division, or *partition*.
 
-    `changed` is the clock's tick at the last change of nodes.
+    `changed` is the value of the counters' logical `Clock` at the last change of nodes.
     """
 
     def __init__(self, cluster: Cluster, clock: Clock) -> None:
@@ -53,7 +53,7 @@ class Topology:
         self.changed = self._clock.tick()
 
     def forget_sums(self) -> None:
-        """Drop all sums that counters keep; they are computed again when next read."""
+        """Drop the cached sums of pod counts per domain. They are computed again when next read."""
         for domains in self._domains.values():
             domains.forget_sums()
 
@@ -71,7 +71,10 @@ class Topology:
         return self._kept(None) or self._keep(None, np.arange(n, dtype=np.intp), n)
 
     def by_counted_label(self, key: str, form: Form, inclusion: Inclusion) -> Domains:
-        """Return the partition by a label, without the nodes that `inclusion` leaves out for pods of this form."""
+        """Return the partition by the label `key`, with only the nodes that a spread constraint takes into account.
+
+        `inclusion` has the constraint's rules for that, and `form` the pod's node affinity and tolerations.
+        """
         asks_affinity = inclusion.honors_affinity and rule_of(form).restricts
         who = form if asks_affinity or inclusion.honors_taints else None
         name = (key, who, inclusion)
@@ -82,7 +85,7 @@ class Topology:
         return self._keep(name, np.where(self._included(form, inclusion), every.of, -1), every.size)
 
     def verify(self) -> None:
-        """Compare the partitions by label with the nodes, and all kept sums with their counters."""
+        """Recompute the cached partitions and sums per domain, and raise `AssertionError` if one differs."""
         for name, domains in self._domains.items():
             if isinstance(name, str):
                 column = self._cluster.label(name)

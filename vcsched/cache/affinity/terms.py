@@ -1,13 +1,13 @@
-"""The values by which pod affinity and topology spread are counted.
+"""The data types with which pods are counted for inter-pod affinity and topology spread.
 
 - `PodCount`: counts the pods that match a selector.
 - `Term`: counts the placed pods that have a certain affinity term. The term repels or attracts the new pods that it
   selects.
 - `Needs`: the counts that a pod's own terms and spread constraints read.
 
-Each `Term` and `Needs` has an id. A pod's *match* is a set of such ids: one for the pod's needs, and one for each term
-that selects the pod. The match is part of the pod's shape. Pods with equal matches get the same answers, even if their
-other labels differ. Spec 06 §2.12, §2.16, §3.6, §3.7.
+Each `Term` and `Needs` has an id. A pod's *match* is a set of such ids: one for the pod's `Needs`, and one for each
+term that selects the pod. The match is part of the pod's shape. Pods with equal matches get the same results from
+affinity and spread rules, even if their labels differ. Spec 06 §2.12, §2.16, §3.6, §3.7.
 """
 
 from typing import NamedTuple
@@ -49,7 +49,12 @@ class Term:
 
 
 class Counted(NamedTuple):
-    """A `PodCount` with the topology key over which it is summed, and the weight of its term (0 if required)."""
+    """One of a pod's own affinity terms, prepared for filters and scores.
+
+    - `question`: counts the pods that the term selects.
+    - `topology_key`: the node label over whose domains the counts are summed.
+    - `weight`: the weight of a preferred term; 0 for a required term.
+    """
 
     question: PodCount
     topology_key: str
@@ -87,7 +92,7 @@ class Needs(NamedTuple):
     needs_all_keys: bool
 
     def counts(self) -> list[PodCount]:
-        """Return all counters that these needs read."""
+        """Return all pod counters that the pod's terms and constraints read."""
         together = [self.together] if self.together is not None else []
         counted = [each.question for each in (*self.apart, *self.preferred)]
         return together + counted + [each.question for each in (*self.hard, *self.soft)]
@@ -124,7 +129,11 @@ class Relations:
 
 
 class PlacedPod:
-    """A pod that is counted on a row, with the counters that it was added to, so that removing it is exact."""
+    """The record of a pod that is counted on the node in `row`.
+
+    It remembers the counters that the pod was added to, so that the pod is removed from the same ones later. `asked`
+    has the counters whose selectors match the pod, and `owned` those of the pod's own affinity terms.
+    """
 
     __slots__ = ("asked", "labels", "namespace", "owned", "row", "task", "terminating", "uid")
 

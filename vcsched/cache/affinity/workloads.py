@@ -41,10 +41,10 @@ class WorkloadSelectors:
         self._stale.add(namespace)
 
     def rule_of(self, pod: Pod) -> LabelRule:
-        """Return the selector for a pod's default topology spread: it matches the pods that this pod should be spread
-        from.
+        """Return the selector of a pod's default topology spread.
 
-        Return `NOBODY` if the pod has neither a Service nor a controller with a selector.
+        It matches the pods with the same Services and controller. Return `NOBODY` if the pod has neither a Service nor
+        a controller with a selector.
         """
         if self._all_stale or self._stale:
             self._file()

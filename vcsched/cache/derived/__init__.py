@@ -1,5 +1,6 @@
-"""Gangs without a Volcano PodGroup (spec 10).
+"""Derived gangs: gangs that are inferred from workloads and have no Volcano PodGroup (spec 10).
 
-`membership` finds the gang of a pod, `podgroup` computes the PodGroup that the gang would have, and `gangs` keeps both
-up to date. The rest of the scheduler sees an ordinary job, whose `derived` says that its PodGroup is not in the API.
+`model.workloads.membership` finds the gang of a pod, and `model.workloads.podgroup` computes the PodGroup that the gang
+would have. `gangs` keeps both results up to date. The rest of the scheduler sees an ordinary job. Only `Job.derived`
+shows that the job's PodGroup does not exist in the API server.
 """

@@ -38,8 +38,9 @@ log = logging.getLogger(__name__)
 class DerivedGangs:
     """Maintains the gangs that are derived from workloads and have no Volcano PodGroup of their own.
 
-    A controller may still generate a PodGroup for the pods of such a gang. `unused` stores these PodGroups by key. They
-    are kept out of the cluster state, because each would be admitted to its queue and then wait for pods for ever.
+    The PodGroup controller may still generate a PodGroup for the pods of such a gang. The pods stay in the derived
+    gang, so that PodGroup would be admitted to its queue and then wait for pods for ever. It is therefore stored in
+    `unused`, by key, and gets no job in the cluster state.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -67,7 +68,7 @@ class DerivedGangs:
         return self._last[1]
 
     def joined(self, job: Job, task: Task) -> None:
-        """Note that a task joins a job."""
+        """Note that a task joins a job. If the pod's workload makes the job a derived gang, mark the job as one."""
         if task.pod.spec.scheduler_name not in self._cache.options.scheduler_names:
             return
         member = self.member(task.pod)
@@ -85,23 +86,25 @@ class DerivedGangs:
         self.changed(job, task.pod)
 
     def left(self, job: Job) -> None:
-        """Note that a derived or staged gang has changed: it lost a pod or its PodGroup, or one of its pods changed
-        status.
+        """Note that a gang lost a pod or its PodGroup, or that one of its pods changed status.
+
+        If the gang's derived PodGroup or its placeholders can depend on such a change, the next `settle` recomputes
+        them.
         """
         derived = job.derived
         if job.stages is not None or (derived is not None and (derived.obstacle or derived.minimum_scale > 1)):
             self._stale[job] = None
 
     def outdate(self, job: Job) -> None:
-        """Mark a job's PodGroup for recomputation. This affects only PodGroups that this class derives or fills in."""
+        """Have the next `settle` recompute a job's PodGroup, if this class derives it or adds fields to it."""
         if job.derived is not None or job in self._given:
             self._stale[job] = None
 
     def changed(self, job: Job, pod: Pod) -> None:
         """Note a new or changed pod of a derived gang.
 
-        If the pod names a generated PodGroup, keep that PodGroup out of scheduling. A controller adds the PodGroup's
-        name to the pod some time after the pod was created.
+        If the pod names a generated PodGroup, that PodGroup is put into `unused` and is not scheduled. The name may
+        arrive only with a later version of the pod, since a controller adds it.
         """
         self._stale[job] = None
         if generated := podflags.job_key(pod):
@@ -137,8 +140,9 @@ class DerivedGangs:
                 self._cache.groups.remove(job)
 
     def sets_aside(self, group: PodGroup) -> bool:
-        """Return whether a PodGroup stays out of scheduling because its key is in `unused`. If so, store the PodGroup
-        there.
+        """Return whether a PodGroup must not be scheduled, because its pods are in a derived gang.
+
+        If so, store this version of the PodGroup in `unused`.
         """
         if is_unused := key_of(group) in self.unused:
             self.unused[key_of(group)] = group
@@ -148,10 +152,10 @@ class DerivedGangs:
     # ---------------------------------------------------------------- PodGroups of operators
 
     def completed(self, group: PodGroup) -> PodGroup:
-        """Return a PodGroup with the fields filled in that scheduling needs.
+        """Return a PodGroup with missing fields filled in, such as its workload's topology or its stages' minimums.
 
-        Only the PodGroups of operators and of staged vcjobs are filled in, and this is repeated as their pods arrive.
-        Any other PodGroup is returned unchanged.
+        This applies to the PodGroups of operators and of staged vcjobs, and also updates their placeholders. It is
+        repeated as their pods arrive. Any other PodGroup is returned unchanged.
         """
         job = self._cache.groups.job(key_of(group))
         if keys.TASK_STAGES in group.metadata.annotations:
@@ -204,8 +208,10 @@ class DerivedGangs:
             self._cache.outbox.send(Event(reference_of(workload), "Warning", keys.REASON_INVALID, workload.note))
 
     def upsert_replicated(self, obj: Object) -> None:
-        """Take in a ReplicaSet or StatefulSet, if it has an annotation that a gang inherits. Other kinds are
-        ignored."""
+        """Record a ReplicaSet or StatefulSet as a workload, if it has an annotation that the gang of its pods inherits.
+
+        Objects of other kinds are ignored.
+        """
         resource = KINDS[type(obj)]
         source = kinds.BY_KIND.get((resource.api_version, resource.kind))
         is_known = obj.metadata.uid in self.workloads.by_uid
@@ -215,8 +221,8 @@ class DerivedGangs:
     def delete(self, uid: str) -> None:
         """Forget a deleted workload.
 
-        If the workload owns pods, these pods remain a gang. This keeps the pods from starting one by one before they
-        are garbage-collected.
+        An owner of pods is remembered until its pods are gone, so that they remain a gang. Otherwise they could start
+        one by one before they are garbage-collected.
         """
         self._cache.groups.stopped_owners.pop(uid, None)
         if (workload := self.workloads.by_uid.get(uid)) is None:

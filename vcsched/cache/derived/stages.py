@@ -1,4 +1,7 @@
-"""Follows an owner's gang through its stages, whether its PodGroup is derived or made by its operator."""
+"""Tracks which stages of a gang have started, and keeps placeholders for the pods of the later stages.
+
+This applies to derived gangs, and to gangs whose PodGroup an operator has created.
+"""
 
 from collections import Counter
 from typing import TYPE_CHECKING
@@ -21,7 +24,10 @@ if TYPE_CHECKING:
 
 
 def follow(cache: SchedulerCache, job: Job, member: Member | None, tasks: list[Task]) -> None:
-    """Update `Job.stages` and the job's placeholders to match its existing `tasks`. Raises `Obstacle`."""
+    """Update `Job.stages` and the job's placeholders to match its existing `tasks`. Raises `Obstacle`.
+
+    `member` names the workload of the job's pods. If it is None or the workload has no stages, `Job.stages` is cleared.
+    """
     if member is None or (origin := member.origin) is None or not origin.is_staged:
         job.stages = None
         if not cache.rollouts.is_starting(job):
@@ -39,7 +45,10 @@ def follow(cache: SchedulerCache, job: Job, member: Member | None, tasks: list[T
 
 
 def await_roles(cache: SchedulerCache, job: Job, stages: Stages, origin: Workload, roles: list[Role]) -> None:
-    """Record which roles of a gang have started, and keep placeholders for the roles that have not."""
+    """Record in `stages` which `roles` of a gang have started, and keep placeholders for the roles that have not.
+
+    `origin` is the workload that creates the gang's pods.
+    """
     live = live_pods(job)
     stages.started = started = _started(roles, live, stages.started)
     awaited = [role for role in roles if (role.template or role.flaw) and role.name not in started]

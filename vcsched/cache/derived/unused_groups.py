@@ -1,8 +1,10 @@
 """Writes the phase and the queue of the generated PodGroups whose pods are in derived gangs.
 
-No job uses such a PodGroup. But its queue counts the PodGroup, and cannot close until the PodGroup is Completed. One
-PodGroup can have the pods of several gangs, as with a Workflow. One gang can have several PodGroups, as with a JobSet.
-Pod counts and reasons are not written, because the owner and the pods show them.
+The scheduler does not schedule such a PodGroup. It still needs a phase, because its queue counts it and cannot close
+until it is Completed. Pod counts and reasons are not written, because the owner and the pods show them.
+
+One PodGroup can have the pods of several gangs, as with a Workflow. One gang can have several PodGroups, as with a
+JobSet.
 """
 
 from typing import TYPE_CHECKING
@@ -22,7 +24,10 @@ if TYPE_CHECKING:
 
 
 class UnusedGroups:
-    """Writes the status of the generated PodGroups in `DerivedGangs.unused`. Each `key` is such a PodGroup's."""
+    """Writes the phase and the queue of generated PodGroups whose pods are scheduled as derived gangs instead.
+
+    `groups` has these PodGroups by `namespace/name`, which the methods call `key`.
+    """
 
     def __init__(self, cache: SchedulerCache, groups: Mapping[str, PodGroup | None]) -> None:
         self._cache = cache
@@ -50,20 +55,18 @@ class UnusedGroups:
         self._stale.update(self._keys.get(job, ()))
 
     def group_changed(self, key: str) -> None:
-        """Note that a PodGroup or its owner changed, or that the PodGroup was deleted.
-
-        A deleted one is forgotten here, because a standby scheduler never calls `write`.
-        """
+        """Note that a generated PodGroup or its owner changed, or that the PodGroup was deleted."""
         if key in self._groups:
             self._stale[key] = None
         else:
+            # A deleted PodGroup is forgotten here and not in `write`, which a standby scheduler never calls.
             self._stale.pop(key, None)
             self._queues.pop(key, None)
 
     def write(self) -> None:
-        """Write each phase and queue that differs from the PodGroup's.
+        """Update each generated PodGroup whose phase or queue differs from that of its pods' gangs.
 
-        A PodGroup with a write in flight is deferred.
+        A PodGroup with a write in flight is left for the next call.
         """
         stale, self._stale = self._stale, {}
         for key in stale:
@@ -114,9 +117,9 @@ class UnusedGroups:
 
 
 def _phase(gangs: Collection[Job], shown: str) -> str:
-    """Return the phase for a PodGroup whose pods are in `gangs`. `shown` is the PodGroup's current phase.
+    """Return the phase for a generated PodGroup whose pods are in `gangs`. `shown` is the PodGroup's current phase.
 
-    The result is never Inqueue, which saves one write per job.
+    The PodGroup goes straight from Pending to Running. Skipping Inqueue saves one write per job.
     """
     if any(job.phase in ("Running", "Unknown") for job in gangs):
         return "Running"

@@ -1,4 +1,4 @@
-"""Handles vcjobs whose minimum includes tasks with `dependsOn`. Such tasks are the later stages of the gang."""
+"""Handles vcjobs whose minimum includes roles with `dependsOn`. Such roles are the later stages of the gang."""
 
 from typing import TYPE_CHECKING
 

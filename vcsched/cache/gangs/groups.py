@@ -1,7 +1,7 @@
-"""Jobs and their sub-jobs: made, filled from PodGroups, attached to queues (spec 01 §3-4, 02 §10.6).
+"""Creates jobs and their sub-jobs, fills them from PodGroups, and attaches them to queues (spec 01 §3-4, 02 §10.6).
 
-A job exists from its first pod or PodGroup until both are gone. Its derived values depend on several objects
-(PodGroup, PriorityClass, queue, pods), and this module updates them when one of these changes.
+A job exists as long as it has a pod or a PodGroup. Its minimum, priority and queue depend on several objects: the
+PodGroup, a PriorityClass, the Queue and the pods. This module updates the job when one of these objects changes.
 """
 
 from collections.abc import Callable
@@ -138,9 +138,11 @@ class Groups:
         self.drop_if_empty(job)
 
     def make_bare(self, job: Job, task: Task) -> None:
-        """Set up a job for pods that have no PodGroup. The job exists only in the cache, and is admitted at once.
+        """Set a job's minimum, priority and queue from `task`, a pod that joins the job and has no PodGroup.
 
-        The job takes its minimum and priority from its newest pod, since the owner's template may have changed.
+        Such a job exists only in the cache, and is admitted at once. It follows its newest pod, since the owner's
+        template may have changed. Nothing happens if the job has a PodGroup or is a derived gang, or if the pod names a
+        PodGroup.
         """
         meta = task.pod.metadata
         if job.obj is not None or job.derived is not None or meta.annotations.get(GROUP_NAME):
@@ -169,7 +171,11 @@ class Groups:
             self.name_queue(job, named)
 
     def lower_minimum(self, job: Job, most: int, *, is_superseded: bool) -> None:
-        """Cap a job's minimum at `most` pods (0: no cap), and scale its `minResources` down in proportion."""
+        """Cap a job's minimum at `most` pods during a rolling update, and scale its `minResources` down in proportion.
+
+        A `most` of 0 removes the cap. `is_superseded` marks an old revision without running pods, whose `minResources`
+        do not count at all.
+        """
         if (most, is_superseded) != (job.lowered_minimum, job.is_superseded):
             job.lowered_minimum, job.is_superseded = most, is_superseded
             _state_minimum(job, job.stated_minimum)
@@ -202,9 +208,10 @@ class Groups:
         return self.namespace_queues.get(namespace) or self._default_queue
 
     def name_queue(self, job: Job, reference: str) -> None:
-        """Put a job into the queue that `reference` names, unless the job was already denied access to that queue.
+        """Record which queue a job asks for, and put the job into that queue.
 
-        If the job names a new queue, `QueueAccess` checks the access before the next session.
+        `reference` is the name as the user wrote it. A job that was already denied access to that queue is not moved.
+        Access to a newly named queue is checked by `QueueAccess` before the next session.
         """
         name = queue_name(reference, job.namespace)
         if name != job.named_queue and job.pending:
@@ -216,9 +223,10 @@ class Groups:
                 self._accounting.touch(job)
 
     def place_in_queue(self, job: Job, name: str, *, is_kept_out: bool = False) -> None:
-        """Attach a job to a queue.
+        """Attach a job to the queue `name`, so that the job takes part in scheduling.
 
-        If the queue does not exist or `is_kept_out` is set, record that the job waits for it.
+        The job is left without a queue if the queue does not exist, if the job waits for other jobs, or if
+        `is_kept_out` is set. It is then listed in `jobs_without_queue`.
         """
         self._forget_waiting(job)
         job.queue_name = name
@@ -284,7 +292,10 @@ class Groups:
         return SubJob(job, key, "", 1 if job.policies else job.min_available, index, job.topology)
 
     def rebuild_subjobs(self, job: Job) -> None:
-        """Derive all sub-jobs again after the minimum or the policies changed. The sums of the job do not change."""
+        """Divide a job's tasks into sub-jobs again, after its minimum or its `subGroupPolicy` has changed.
+
+        The job's resource sums stay the same.
+        """
         earlier, job.subjobs = job.subjobs, {}
         job.role_counts = {}
         for old in earlier.values():
@@ -319,9 +330,9 @@ class Groups:
 
 
 def _decides_queue(job: Job, task: Task) -> bool:
-    """Return whether a pod decides the queue of the job that it joins. The job has no PodGroup.
+    """Return whether a pod that joins a job without a PodGroup sets the job's queue, by its queue annotation.
 
-    The job's only pod decides. So does the newest pod, if the owner is scalable.
+    The job's first pod does. If the owner is a ReplicaSet or StatefulSet, the newest pod does too.
     """
     is_scaled = any(each.controller and each.kind in SCALED_OWNERS for each in task.pod.metadata.owner_references)
     return all(is_scaled and task.created >= other.created for other in job.tasks.values())
@@ -333,7 +344,11 @@ def _state_minimum(job: Job, minimum: int) -> None:
 
 
 def minimum_of(obj: PodGroup, space: Space) -> tuple[resources.Amounts, str]:
-    """Return `spec.minResources` as amounts, capped at the largest countable value, and its error or ""."""
+    """Return a PodGroup's `spec.minResources` as (amounts, error message).
+
+    If the field is invalid, the amounts are empty; otherwise the message is "". Amounts that are too large to be
+    counted exactly are capped.
+    """
     if not obj.spec.min_resources:
         return {}, ""
     try:

@@ -50,9 +50,9 @@ def state_of(cluster_state: ClusterState, job: Job) -> str:
 
 
 def counts_as_waiting(cluster_state: ClusterState, job: Job) -> bool:
-    """Return whether a job that lacks pods or nodes appears in the lists, counts and metrics of waiting jobs.
+    """Return whether a job appears in the lists, counts and metrics of waiting jobs.
 
-    A failing job is left out. So is a suspended or ended job that has no pending pod.
+    A job with pending pods does, unless its state is Failing. A job without pending pods does if its state is Pending.
     """
     if job.pending:
         return not job.counts[status.FAILED] or state_of(cluster_state, job) != FAILING
@@ -66,10 +66,10 @@ def counts_as_running(cluster_state: ClusterState, job: Job) -> bool:
 
 
 def needed_pods(cluster_state: ClusterState, job: Job) -> int:
-    """Return how many pods a job needs to start.
+    """Return how many pods a job needs to start. That is normally its minimum.
 
-    A Job without pods is a special case, because its generated PodGroup does not show the minimum yet. The result is
-    then the size of the gang that the Job will create.
+    The exception is a Kubernetes Job that has created no pods yet, since its generated PodGroup does not show the
+    minimum until then. If all pods of that Job will form one gang, return their number.
     """
     owner = None if job.tasks else owner_of(cluster_state, job)
     if owner is None or owner.source != kinds.JOB.name or job.name != generated_name(owner.metadata.uid):
@@ -88,14 +88,15 @@ def owner_of(cluster_state: ClusterState, job: Job) -> Workload | None:
 
 
 def awaits_resume(job: Job) -> bool:
-    """Return whether a job belongs to a Job that will be resumed automatically, and that has no pods yet."""
+    """Return whether a job belongs to a suspended Job that will be resumed automatically, and has no pods yet."""
     return job.obj is not None and AUTO_RESUME in job.obj.metadata.labels and not job.tasks
 
 
 def summary_for(cluster_state: ClusterState, owner: Workload | None) -> Summary | None:
-    """Return the status summary of an owner.
+    """Return the summary of a workload's status, or None if there is none.
 
-    The state of a RayJob overrides that of its RayCluster, and the state of a TrainJob that of its JobSet.
+    If a wrapping workload controls `owner` and reports a state, return the wrapper's summary. A RayJob wraps its
+    RayCluster, and a TrainJob its JobSet.
     """
     if owner is None:
         return None
@@ -106,7 +107,7 @@ def summary_for(cluster_state: ClusterState, owner: Workload | None) -> Summary 
 
 
 def has_ended_owner(cluster_state: ClusterState, meta: ObjectMeta) -> bool:
-    """Return whether the controller of an object says that it has ended."""
+    """Return whether the workload that controls an object has ended. `meta` is the object's metadata."""
     summary = summary_for(cluster_state, _controller(cluster_state, meta))
     return summary is not None and summary.state in ENDED
 
@@ -156,8 +157,9 @@ def _lacks_finished_pods(job: Job) -> bool:
 
 
 def _end_after_failure(job: Job) -> str:
-    """Return the final state of a job whose pods have all ended, and at least one of them has failed.
+    """Return Completed or Failed for a job whose pods have all ended, at least one of them with a failure.
 
+    A driver pod decides, if the job has one. Otherwise the job is Completed if enough pods succeeded for its minimum.
     Use this only if the job's owner reports no state.
     """
     if drivers := [task.status for task in job.tasks.values() if is_driver(task.pod.metadata.labels)]:

@@ -1,4 +1,4 @@
-"""How long a terminating pod is expected to free its resources. `policies.lingering_pods` applies these limits."""
+"""How long the scheduler waits for a terminating pod to free its resources. `policies.lingering_pods` applies this."""
 
 from typing import TYPE_CHECKING, Final
 
@@ -13,7 +13,7 @@ AT_MOST_S: Final = 3_600.0
 
 
 def longest_wait_s(pod: Pod, now: float) -> float:
-    """Return how much longer a terminating pod may be waited for.
+    """Return for how many more seconds, at most, the scheduler waits for a terminating pod to free its resources.
 
     The limit `AT_MOST_S` counts from the deletion request, so a scheduler restart does not extend it.
     """

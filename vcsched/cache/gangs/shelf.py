@@ -1,4 +1,7 @@
-"""Keeps ended jobs out of the cluster state, once the daemon has switched that on (docs/design.md#ended-jobs)."""
+"""Keeps ended jobs out of the cluster state, as compressed copies (docs/design.md#ended-jobs).
+
+This is off until the daemon calls `Shelf.open`.
+"""
 
 from collections.abc import Callable
 
@@ -27,8 +30,10 @@ class Shelf:
         self._jobs = EndedJobs(self._steady)
 
     def listed(self) -> None:
-        """Note that the initial lists are complete, and load the jobs that were shelved meanwhile but have not
-        ended.
+        """Note that the initial lists from the API server are complete.
+
+        Objects that were shelved while the lists arrived are moved into the cluster state if their job has not ended
+        after all.
         """
         if self._jobs is not None:
             self._take(self._jobs.listed())
@@ -46,7 +51,10 @@ class Shelf:
         return gone + self._jobs.take(messages)
 
     def recall(self, key: str) -> None:
-        """Bring a shelved job back, by the key of one of its objects or of its derived gang."""
+        """Move a shelved job back into the cluster state.
+
+        `key` is the `namespace/name` of one of the job's objects, or the key of its derived gang.
+        """
         namespace, _, name = key.partition("/")
         name = name.split(":")[1] if ":" in name else name
         if self._jobs is not None and (recalled := self._jobs.recall([digest(f"{namespace}/{name}")])):

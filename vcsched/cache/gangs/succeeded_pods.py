@@ -1,12 +1,12 @@
 """Keeps counting a gang's succeeded pods after their objects are deleted.
 
 Succeeded pods count towards their gang's minimum, but may be garbage-collected at any time, for example with their
-node. The last pods of a Job would then wait for ever. So deleted pods stay in their job's counts until the job starts
-over. Any of these events shows that it does:
+node. The last pods of a Job could then never reach the minimum, and would wait for ever. So deleted pods stay in their
+job's counts until the job starts over. A job is taken to start over in any of these cases:
 
-- a pod arrives from another owner;
-- a pod arrives with the name of a counted pod;
-- as many pods as the job's minimum are pending.
+- A pod arrives from another owner.
+- A pod arrives with the name of a counted pod.
+- As many pods as the job's minimum are pending.
 
 After a scheduler restart, the count is read from `status.succeeded` of the PodGroup or of the Job. The Job's count
 includes the pods that ended while the scheduler was down.
@@ -76,9 +76,10 @@ class History:
         self._assign_roles(job)
 
     def park(self, job: Job) -> None:
-        """Save the count of succeeded pods when a job without a PodGroup loses its last pod.
+        """Save a job's count of succeeded pods, before the job is dropped because its last pod is gone.
 
-        The job's owner may still create more pods.
+        This applies to jobs without a PodGroup. Their owner may still create more pods, and `arrived` then restores the
+        count.
         """
         if (job.bare or job.derived is not None) and job.collected:
             self._parked[job.key] = job.collected
@@ -104,11 +105,12 @@ class History:
         self._assign_roles(job)
 
     def _assign_roles(self, job: Job) -> None:
-        """Guess the roles of the deleted succeeded pods that `restore` has counted.
+        """Guess the roles of the succeeded pods that `restore` has counted, and that this scheduler never saw.
 
         These pods are first assigned to the roles that are below their minimum. Any remaining pods go to a role that
-        has started. The guess is repeated for each new pod, because a role may only have been waiting for a
-        replacement. A derived gang needs no guess, since its owner reports which roles have finished.
+        has started. The guess is repeated for each new pod, because that pod may show that its role had not finished,
+        but was waiting for a replacement. A derived gang needs no guess, since its owner reports which roles have
+        finished.
         """
         if not job.restored or job.derived is not None or not job.enforced_roles:
             return
@@ -126,12 +128,12 @@ class History:
 
 
 def _restored_name(number: int) -> str:
-    """Return the key of a restored pod in `Job.collected`, which no real pod can have as its name."""
+    """Return a made-up name, which no real pod can have, for a succeeded pod that this scheduler never saw."""
     return f" {number}"
 
 
 def _is_whole_run(job: Job) -> bool:
-    """Return whether a job is starting over: at least `minMember` pods are pending, and none holds resources."""
+    """Return whether a job is starting over: at least `minMember` pods are pending, and no pod holds resources."""
     return len(job.pending) >= job.min_available and not readiness.holding(job.counts)
 
 

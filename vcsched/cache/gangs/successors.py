@@ -1,11 +1,13 @@
 """Successors: placeholders for pods that a gang has lost and that their controller is about to recreate.
 
-A controller needs a moment to see that a pod is gone, and some controllers wait until the pod has terminated. Meanwhile
-the gang is below its minimum, and its remaining resources are wasted. So for a limited time, placeholders are scheduled
-like pending pods, ahead of new jobs. A placeholder is never bound. It only keeps other jobs off its resources until the
-session ends. A pod that was evicted for another job gets no placeholder.
+A controller needs a moment to see that a pod is gone, and some controllers wait until the pod has terminated. If
+another job took the freed resources meanwhile, the gang would stay below its minimum, and its other pods would be
+useless. So for a limited time, placeholders are scheduled like pending pods, ahead of new jobs. A placeholder is never
+bound. It only keeps other jobs off its resources until the session ends. A pod that was evicted for another job gets no
+placeholder.
 
-A *recovering* gang gets placeholders even if it has no pod left on a node. A gang is recovering in these cases:
+Normally a gang gets placeholders only while it still has a pod on a node. A *recovering* gang gets them even without
+one. A gang is recovering in these cases:
 
 - One of its ranks was disrupted, which often makes the other ranks exit.
 - It is moving to other nodes.
@@ -46,7 +48,7 @@ MOST_GONE_IN_ALL = 10_000  # for all gangs together
 
 
 class Lost(NamedTuple):
-    """A pod that its gang needs for its minimum, and the steady time until which a replacement is expected."""
+    """A pod that a gang has lost and needs for its minimum. A replacement is expected until the steady time `until`."""
 
     pod: Pod
     role: str
@@ -88,8 +90,10 @@ class Successors:
             self._await(job, task)
 
     def _is_recreated(self, pod: Pod) -> bool:
-        """Return whether a pod had a node, and its StatefulSet still wants a pod of that name. After a scale-down or
-        a deletion it does not."""
+        """Return whether a StatefulSet will recreate a lost pod that had a node.
+
+        That is not so if the StatefulSet was scaled down below the pod's ordinal, or is being deleted.
+        """
         meta = pod.metadata
         name, _, number = meta.name.rpartition("-")
         owner = self._cache.cluster_state.workloads.get(StatefulSet, {}).get(f"{meta.namespace}/{name}")
@@ -110,8 +114,9 @@ class Successors:
         return bool(meta.owner_references) and meta.deletion_timestamp is None and not podflags.is_disrupted(task.pod)
 
     def move(self, job: Job, survivors: list[Task]) -> None:
-        """Expect replacements for all pods of a gang, after its `survivors` were evicted so that it restarts on other
-        nodes.
+        """Expect replacements for all pods of a gang that restarts on other nodes.
+
+        `survivors` are the pods that the gang still had on nodes, and that were just evicted for the move.
         """
         job.is_recovering = True
         for task in [*survivors, *job.pending.values()]:  # or a pending pod would pass for a survivor's successor
@@ -132,12 +137,11 @@ class Successors:
         self._cache.accounting.touch(job)
 
     def find_partially_bound(self) -> list[Job]:
-        """Mark and return the gangs that an earlier scheduler left partially bound. Call this once, after the initial
-        lists.
+        """Mark and return the gangs that are partially bound when the scheduler starts.
 
-        Replacements are expected for the pods that these gangs have lost. Each gang is assumed to have reached its
-        minimum earlier, unless the PodGroup's phase shows otherwise. This keeps a gang that has run from being evicted
-        for losing some pods.
+        Call this once, after the initial lists. Each such gang is assumed to have run and then lost pods, unless its
+        PodGroup's phase shows that it never ran. Replacements are expected for the lost pods. Otherwise a restart of
+        the scheduler could get the gang's remaining pods evicted.
         """
         self._cache.derived.settle()
         for job in self._cache.cluster_state.jobs.values():
@@ -157,8 +161,8 @@ class Successors:
     def _expect_earlier_losses(self, job: Job, most: int) -> int:
         """Expect replacements for the pods that a gang lost before this scheduler started.
 
-        A deleted pod is unknown, so it is guessed to resemble a remaining pod, of the same role if possible. At most
-        `most` pods are guessed. Return how many were.
+        The scheduler has never seen a pod that is already deleted, so it uses a copy of a remaining pod, of the same
+        role if possible. At most `most` copies are made. Return how many were made.
         """
         alike = {task.role: task for task in job.tasks.values() if not task.best_effort}
         for task in job.tasks.values():
@@ -230,11 +234,14 @@ class Successors:
         pods.remove(self._cache, replacement)
 
     def are_guessed(self, job: Job) -> bool:
-        """Return whether a placeholder of the gang is a guess, and so may request more than the real pod will."""
+        """Return whether one of a gang's placeholders was copied from another pod, because the lost pod was never seen.
+
+        Such a placeholder may request more than the real replacement will.
+        """
         return job in self.expected and any(each.is_guess for each in self._lost[job].values())
 
     def remove_placeholders(self) -> None:
-        """Remove the placeholders after the session's last decision. Nothing may be placed for them afterwards."""
+        """Remove the placeholders of lost pods from the cluster state. Call this after the session's last decision."""
         for tasks in self.expected.values():
             for task in tasks:
                 with self._cache.cluster_state.object_faults.isolate_pod(task):
@@ -259,7 +266,7 @@ def _missing(job: Job) -> int:
 def _missing_roles(job: Job, most: int) -> list[str]:
     """Return one role name for each pod that a gang lacks for its minimums; "" stands for any role.
 
-    Pending pods count as lacking. The list has at most `most` entries.
+    A pod that exists but is still pending counts as lacking too. The list has at most `most` entries.
     """
     roles: list[str] = []
     for role, least in job.enforced_roles.items():

@@ -1,6 +1,7 @@
-"""Reports the topology annotations of PodGroups and pods that vcsched does not read. It changes no decision.
+"""Warns about topology annotations on PodGroups and pods that vcsched ignores. The warnings do not affect scheduling.
 
-A vcjob's annotations arrive on its PodGroup. Those of other owners are reported by `cache.derived`.
+A vcjob's annotations are covered, because they are copied to its PodGroup. `cache.derived` warns about the annotations
+of other workloads.
 """
 
 from typing import TYPE_CHECKING, Final

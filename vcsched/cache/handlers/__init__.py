@@ -1,7 +1,8 @@
 """Event handlers that apply API objects to the cluster state, with one module for each kind (spec 02 §10).
 
-Each has `upsert(cache, obj)`, which returns why the object is invalid if it is, and `delete(cache, key, uid)`.
-`HANDLERS` maps kinds to handlers. The kinds of held resources add their own.
+Each module has the functions `upsert(cache, obj)` and `delete(cache, key, uid)`. `upsert` returns a message if the
+object is invalid. `HANDLERS` maps each kind to its handler. Each `HeldResource` brings further handlers for the objects
+that it watches.
 """
 
 from collections.abc import Callable

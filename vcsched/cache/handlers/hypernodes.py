@@ -1,4 +1,4 @@
-"""HyperNodes: the domains of the network (spec 02 §10.11)."""
+"""Handlers for HyperNodes, which describe the domains of the network (spec 02 §10.11)."""
 
 from typing import TYPE_CHECKING
 

@@ -1,4 +1,7 @@
-"""Measured loads of nodes. A node that a report leaves out keeps its last load until that is stale (spec 02 §18)."""
+"""Stores the measured loads of nodes (spec 02 §18).
+
+If a report from the metrics source omits a node, the node keeps its previous load until that is too old.
+"""
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
@@ -11,7 +14,10 @@ if TYPE_CHECKING:
 
 
 def take(cache: SchedulerCache, reported: Mapping[str, NodeLoad]) -> None:
-    """Replace `ClusterState.loads` by a new mapping; plugins notice the change by its identity."""
+    """Store the node loads that the metrics source has `reported`, and drop the loads that are too old.
+
+    `ClusterState.loads` becomes a new object each time, so that plugins can detect a change with `is`.
+    """
     state, now = cache.cluster_state, cache.clock()
     state.loads = {name: load for name, load in {**state.loads, **reported}.items() if load.is_fresh(now)}
     flaw = ""

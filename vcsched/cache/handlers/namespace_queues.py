@@ -1,4 +1,7 @@
-"""NamespaceQueues; `cache.queues.namespace_queues` makes queues of them before the next session (spec 12)."""
+"""Handlers for NamespaceQueues.
+
+`cache.queues.namespace_queues` turns them into queues before the next session (spec 12).
+"""
 
 from typing import TYPE_CHECKING
 

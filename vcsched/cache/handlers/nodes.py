@@ -1,7 +1,7 @@
-"""Nodes: added, changed and deleted nodes in the node table (spec 02 §10.4, 01 §5).
+"""Handlers that apply added, changed and deleted nodes to the node table (spec 02 §10.4, 01 §5).
 
-Row order is first-seen order; a node that is added again gets a new last row, and its tasks are found among all known
-tasks.
+The rows are in the order in which the nodes were first seen. A node that is deleted and added again gets a new row at
+the end, and the tasks that still name the node are put back on it.
 """
 
 import math
@@ -24,7 +24,10 @@ Capacity = tuple[dict[str, float], dict[str, float]]
 
 
 def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
-    """Apply an added or changed node, and return its flaw or "". A node that fails --node-selector is removed."""
+    """Apply an added or changed node, and return why it is invalid, or "".
+
+    A node that does not match --node-selector is removed from the cluster state.
+    """
     name = obj.metadata.name
     node = cache.cluster_state.nodes_by_name.get(name)
     if not _selected(cache, obj):
@@ -70,7 +73,10 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def write_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None = None) -> bool:
-    """Write what a node offers to the node table. Return whether it offers a held resource that no node did before."""
+    """Write a node's allocatable amounts, held resources and GPU types to the node table.
+
+    Return whether the node offers a held resource that no node offered before.
+    """
     state = cache.cluster_state
     offered, (with_oversubscription, plain) = state.held.offered(node), capacity or capacity_of(node.obj)
     are_new = bool(offered) and state.space.offer(offered)
@@ -119,7 +125,10 @@ def _selected(cache: SchedulerCache, obj: NodeObject) -> bool:
 
 
 def capacity_of(obj: NodeObject) -> Capacity:
-    """Return the allocatable amounts of a node, as far as they can be counted. Raises `QuantityError`."""
+    """Return a node's allocatable amounts as (with oversubscription, without it). Raises `QuantityError`.
+
+    Amounts that are too large to be counted exactly are capped.
+    """
     plain = resources.amounts(obj.status.allocatable)
     more = oversubscription_of(obj)
     with_more = {**plain, **{name: plain.get(name, 0.0) + extra for name, extra in more.items()}}

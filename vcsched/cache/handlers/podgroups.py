@@ -1,4 +1,4 @@
-"""PodGroups: the minimum, queue and policies of jobs (spec 02 §10.6, 01 §3.2-3.3)."""
+"""Handlers for PodGroups, which give jobs their minimum, queue and sub-groups (spec 02 §10.6, 01 §3.2-3.3)."""
 
 from typing import TYPE_CHECKING
 
@@ -48,8 +48,9 @@ def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
 def _show_status(cache: SchedulerCache, job: Job, obj: PodGroup) -> None:
     """Apply a PodGroup update that changed only the status.
 
-    The job is marked as changed, so that the next session compares the new status with the status that we want. A
-    blocked job stays blocked. If one of our status writes is in flight, the job is not marked before that write ends.
+    The job is marked as changed, so that the next session compares the new status with the status that we want. This
+    does not make a blocked job be tried again. If one of our status writes is in flight, the check is left until that
+    write ends.
     """
     job.obj = obj
     if job.status_write:
@@ -87,7 +88,10 @@ def _flaws(cache: SchedulerCache, job: Job, obj: PodGroup) -> list[str]:
 
 
 def is_older(obj: Object, known: Object) -> bool:
-    """Return whether `obj` is an older version of `known`, as a watch event can be after the reply to a write."""
+    """Return whether `obj` is an older version of the object `known`.
+
+    That happens when the reply to one of our writes arrives before an earlier watch event.
+    """
     new, old = obj.metadata.resource_version, known.metadata.resource_version
     return obj.metadata.uid == known.metadata.uid and new.isdigit() and old.isdigit() and int(new) < int(old)
 

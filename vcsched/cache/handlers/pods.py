@@ -1,7 +1,7 @@
-"""Pods: added, changed and deleted tasks (spec 02 §10.1, 01 §2).
+"""Handlers that apply added, changed and deleted pods to the cluster state, as tasks (spec 02 §10.1, 01 §2).
 
-A pod is kept if it names one of our schedulers or is on a node. A bind or eviction that the API server has not
-confirmed yet is not undone by an older event.
+A pod becomes a task if it has one of our scheduler names, or if it is on a node. After we send a bind or an eviction,
+the watch may still deliver older versions of the pod. These do not undo the task's new status.
 """
 
 from collections.abc import Hashable, Iterable
@@ -40,10 +40,10 @@ def _status(cache: SchedulerCache, pod: Pod) -> int:
 
 
 def _is_stray(cache: SchedulerCache, pod: Pod) -> bool:
-    """Return whether a pod is stray: it was created with a `nodeName` that no known node has.
+    """Return whether a pod is *stray*: it was created with a `nodeName` that no known node has.
 
-    Any user can write that field, so the node may not exist. A pod is never stray once a scheduler has bound it or a
-    kubelet has accepted it. That holds even if the node is deleted or fails --node-selector.
+    Any user can write that field, so the node may never have existed. A pod that a scheduler has bound, or a kubelet
+    has accepted, is never stray. That holds even if its node is later deleted or does not match --node-selector.
     """
     name, status = pod.spec.node_name, pod.status
     if not name or status.phase != "Pending" or name in cache.cluster_state.nodes_by_name:
@@ -53,7 +53,10 @@ def _is_stray(cache: SchedulerCache, pod: Pod) -> bool:
 
 
 def node_came_or_went(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
-    """After a node was added or deleted, reinsert each of `tasks` for which `_is_stray` now gives another result."""
+    """Reinsert those `tasks` that became stray, or stopped being stray, because their node was deleted or added.
+
+    A stray pod was created with a `nodeName` that no known node has, and is charged nothing.
+    """
     for task in list(tasks):
         if task.is_stray != _is_stray(cache, task.pod):
             rejoin(cache, task)
@@ -155,11 +158,14 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
 
 
 def _still_stopped(old: Pod, new: Pod) -> Pod:
-    """Return `new`, the latest version of a deleted pod, with the fields of `old` that show how the pod ended.
+    """Return the latest version `new` of a deleted pod, with two fields restored from its previous version `old`.
 
-    - The deletion grace period is kept. The kubelet sets it to 0 once the containers have ended, and a stopped pod
-      would then seem to have ended by itself.
-    - The finalizers are kept if the pod's Job counts the pod as a success, because a finalizer is the evidence.
+    The scheduler needs these fields to tell how the pod ended, and Kubernetes clears them:
+
+    - The deletion grace period, which the kubelet sets to 0 once the containers have ended. Without it, a pod that was
+      stopped would seem to have ended by itself.
+    - The finalizers, if the pod's Job counts the pod as a success. The Job's tracking finalizer is the only evidence of
+      that.
     """
     if podflags.is_counted_success(old):
         return replace(new, metadata=replace(new.metadata, finalizers=old.metadata.finalizers))
@@ -198,13 +204,17 @@ READ = (
     "best_effort", "flaw", "form", "gated", "gates", "is_stray", "job_key", "preemptable", "priority", "request",
     "role", "work_kind",
 )  # fmt: skip
-"""The task fields that are derived from the pod. Status and node are left out, since they may be ahead of the pod."""
+"""The task fields that are computed from the pod alone.
+
+Status and node are left out, since they may reflect a bind or eviction that the pod does not show yet.
+"""
 
 
 def _reinsert(cache: SchedulerCache, task: Task, fresh: Task, status: int, *, unconfirmed: bool) -> None:
-    """Remove a task from the cluster state, copy the fields of `fresh` into it, and insert it again.
+    """Remove a task from the cluster state, copy the fields of `fresh` into it, and insert it again with `status`.
 
-    The task stays the same object, because writes in flight refer to it.
+    `fresh` was newly built from the same pod. `task` stays the same object, because writes in flight refer to it. Pass
+    `unconfirmed` to keep a bind or eviction that the pod does not show yet.
     """
     job = task.job
     remove(cache, task, dropping=False)
@@ -221,12 +231,18 @@ def _reinsert(cache: SchedulerCache, task: Task, fresh: Task, status: int, *, un
 
 
 def _forget_group(task: Task) -> None:
-    """Unlink a task from its job. If this were inline, mypyc would assume that `task.job` stays None afterwards."""
+    """Unlink a task from its job.
+
+    This is a function of its own because mypyc would otherwise assume that `task.job` stays None in the caller.
+    """
     task.job, task.subjob, task.tallies, task.match_version, task.attempt = None, None, (), -1, None
 
 
 def _same_spec(cache: SchedulerCache, old: Pod, new: Pod) -> bool:
-    """Return whether two versions of a pod have equal specs. `nodeName` counts only if plugins add shape keys."""
+    """Return whether two versions of a pod have equal specs, apart from `nodeName`.
+
+    A changed `nodeName` does count as a difference if plugins add their own values to forms, since they may read it.
+    """
     if new.spec.node_name == old.spec.node_name:
         return new.spec == old.spec
     return not cache.forms.shape_keys and new.spec == replace(old.spec, node_name=new.spec.node_name)
@@ -251,7 +267,7 @@ def _same_reports(old: Pod, new: Pod) -> bool:
 
 
 def _move(cache: SchedulerCache, task: Task, status: int) -> None:
-    """Apply a task's new status or node, or the confirmation of an assumed bind or eviction."""
+    """Apply a task's new status or node, or the watch's confirmation of a bind or eviction that we have sent."""
     task.assumed = False
     task.attempt = None
     task.write = 0
@@ -274,13 +290,15 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
 
 
 def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
-    """Build a task from a pod.
+    """Build a task from a pod. `ours` says whether the pod has one of this scheduler's names.
 
-    A pod is not scheduled in the following cases, and `Task.flaw` then gives the reason:
+    If the pod cannot be scheduled, `Task.flaw` gives the reason. The main cases are:
 
-    - Its request is invalid. The pod counts as requesting one pod slot, so it still occupies its node if it runs.
+    - Its request is invalid. The pod then requests only 1 of the resource `pods`, so it still occupies its node if it
+      runs.
     - A plugin raises an error when it reads the pod.
-    - One of its lists is beyond the size limit.
+    - A list in its spec is beyond the size limit.
+    - A policy holds the pod back.
     """
     flaw, read = "", pod
     if not pod.spec.node_name and (excess := limits.pod_excess(pod)):
@@ -327,7 +345,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
 
 
 def _mark_flaw(cache: SchedulerCache, task: Task) -> None:
-    """Write the flaw of an invalid pending pod into its `PodScheduled` condition."""
+    """If a pending pod is invalid, write the reason into its `PodScheduled` condition."""
     if task.flaw and task.status == PENDING:
         cache.status_writer.mark(task, REASON_UNSCHEDULABLE, task.flaw)
 
@@ -387,7 +405,7 @@ def _unpark(cache: SchedulerCache, task: Task) -> None:
 
 
 def _forget_bind(cache: SchedulerCache, task: Task) -> None:
-    """Cancel a task's held bind, if it has one, and release the volumes and devices that were chosen for it."""
+    """Cancel a task's bind if it still waits for volumes or devices, and release those chosen for the task."""
     if cache.binder.held_binds or task.is_placeholder:
         cache.binder.held_binds.forget(task)
 
@@ -407,9 +425,10 @@ def _node(cache: SchedulerCache, task: Task, status: int) -> Node | None:
 
 
 def read_again(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
-    """Rebuild tasks from their unchanged pods, because other inputs have changed.
+    """Rebuild tasks from their unchanged pods, because something else that goes into a task has changed.
 
-    These inputs are the resources that nodes offer, the plugins, and whether pods without a PodGroup are scheduled.
+    Examples are the resources that nodes offer, the plugins, a policy's `hold_reason`, and whether pods without a
+    PodGroup are scheduled.
     """
     for task in list(tasks):
         with cache.cluster_state.object_faults.isolate_pod(task):
@@ -436,7 +455,7 @@ def rejoin(cache: SchedulerCache, task: Task) -> None:
 
 
 def revert(cache: SchedulerCache, task: Task) -> None:
-    """Undo an assumed bind or eviction: reset a task's status and node to what its pod shows."""
+    """Undo an unconfirmed bind or eviction: reset a task's status and node to what its pod shows."""
     if task.uid in cache.cluster_state.tasks:
         _unpark(cache, task)
         task.node_name = task.pod.spec.node_name

@@ -1,4 +1,7 @@
-"""Queues: rows of the queue table, and the jobs that waited for their queue (spec 02 §10.7, 01 §6)."""
+"""Handlers for Queues (spec 02 §10.7, 01 §6).
+
+They write each queue's limits into the queue table, and attach the jobs that were waiting for a new queue to exist.
+"""
 
 import math
 from typing import TYPE_CHECKING
@@ -36,7 +39,7 @@ def upsert(cache: SchedulerCache, obj: QueueObject) -> str:
 
 
 def kind_of(name: str) -> str:
-    """Return the kind of the object that defines the queue of this name."""
+    """Return "Queue" or "NamespaceQueue": the kind of the object that defines the queue with this name."""
     return "NamespaceQueue" if "/" in name else "Queue"
 
 
@@ -81,7 +84,10 @@ def limits_of(obj: QueueObject, space: Space) -> dict[str, tuple[resources.Amoun
 
 
 def read_limits(cache: SchedulerCache, queue: Queue) -> str:
-    """Write the limits of a queue's spec into the queue table, and return what is wrong with them."""
+    """Write a queue's weight, capability, guarantee and deserved amounts into the queue table.
+
+    Return a message about the invalid entries, or "".
+    """
     limits = limits_of(queue.obj, cache.cluster_state.space)
     cache.cluster_state.space.ask(stated_caps(queue.obj.metadata.annotations), is_of_admin=True)
     table, index, row = cache.cluster_state.queue_table, cache.cluster_state.space.index, queue.row

@@ -1,4 +1,4 @@
-"""Small objects that rules read: priority classes, quotas, disruption budgets (spec 02 §10.8-10.9)."""
+"""Handlers for PriorityClasses, ResourceQuotas and PodDisruptionBudgets (spec 02 §10.8-10.9)."""
 
 from typing import TYPE_CHECKING
 

@@ -1,4 +1,7 @@
-"""Handlers for vcjobs, which store each one's run time estimate (spec 09 §1.1) and the fields for dependencies."""
+"""Handlers for vcjobs.
+
+They store each vcjob's run time estimate (spec 09 §1.1), and what dependencies between jobs read.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -13,7 +16,11 @@ if TYPE_CHECKING:
 
 
 def upsert(cache: SchedulerCache, obj: VolcanoJob) -> None:
-    """Store a vcjob. If its run time estimate changed, retry its pending job, which may now fit on reserved nodes."""
+    """Store an added or changed vcjob.
+
+    If its run time estimate has changed, its pending pods are tried again. With a shorter estimate they may be allowed
+    on reserved nodes.
+    """
     meta, estimates = obj.metadata, cache.cluster_state.running_estimates
     kept = replace(meta, labels={}, annotations={AFTER: meta.annotations[AFTER]} if AFTER in meta.annotations else {})
     cache.cluster_state.vcjobs[f"{meta.namespace}/{meta.name}"] = replace(obj, metadata=kept)

@@ -1,5 +1,9 @@
-"""Services and workload controllers: their selectors are what default spreading counts by (spec 06 §3.7).
-Gangs are derived from `Workload`s (spec 10). LimitRanges and RuntimeClasses complete their placeholders."""
+"""Handlers for Services, workloads, LimitRanges and RuntimeClasses.
+
+- The selectors of Services and workload controllers define the default topology spread of pods (spec 06 §3.7).
+- Gangs are derived from `Workload` objects (spec 10).
+- LimitRanges and RuntimeClasses add defaults to placeholders, as the API server will to the real pods.
+"""
 
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any

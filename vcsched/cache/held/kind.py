@@ -1,8 +1,8 @@
 """The interface of a kind of held resource, like Volcano's `Devices` or kube-scheduler's `AddPod` and `RemovePod`.
 
 Each kind connects its own allocator to the scheduler through this interface, so the scheduler need not know the kinds.
-Every method has a default that does nothing. Methods about a pod are called only if `applies` was true for that pod, so
-a pod without held resources costs nothing.
+Every method but `applies` has a default that does nothing. Methods about a pod are called only if `applies` was true
+for that pod, so a pod without held resources costs nothing.
 """
 
 from typing import TYPE_CHECKING, ClassVar
@@ -28,7 +28,7 @@ class HeldResource:
     handlers: ClassVar[Mapping[type[Object], Handler]] = {}
     """The API objects that are watched for this kind."""
     recorded: ClassVar[tuple[type[Object], ...]] = ()
-    """The objects whose events go into a recording."""
+    """The kinds of API objects whose events go into a recording for `vcsched replay`."""
     reads: ClassVar[frozenset[str]] = frozenset()
     """The annotations that only this kind reads. A recording leaves out annotations that nothing reads."""
 
@@ -49,17 +49,20 @@ class HeldResource:
         """Take in a task that has been added to the cluster state, with its node if it has one."""
 
     def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
-        """Update this kind's state after a task changed its status or node, or was hidden from filters or shown again.
+        """Update this kind's state after a task changed its status, its node, or `task.hidden`.
 
-        `old` and `was_hidden` are the task's previous node and visibility. A session may undo the change with a second
-        call.
+        A task is hidden from filters after a session has evicted it. `old` is the task's previous node, and
+        `was_hidden` the previous value of `task.hidden`. A session may undo the change with a second call.
         """
 
     def observed(self, task: Task) -> None:
         """Update this kind's state after the watch has shown a change of a task's node, status or annotations."""
 
     def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
-        """Forget a task that has been taken off the node `old`. Unless `for_good` is set, `join` follows at once."""
+        """Forget a task that was removed from the cluster state. `old` is the node that it was on.
+
+        If `for_good` is false, the task is only being reinserted, and `join` follows at once.
+        """
 
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
         """Return the placeholder `pods`, changed so that each names its own claims.
@@ -87,7 +90,10 @@ class HeldResource:
         return False
 
     def is_selective(self, task: Task) -> bool:
-        """Return whether this kind may reject a node for the task even if the node has enough free resources."""
+        """Return whether this kind may rule out a node even if the node's free amounts cover the task's request.
+
+        A volume that exists in only one zone is an example.
+        """
         return True
 
     def ties(self, task: Task) -> bool:
@@ -95,7 +101,7 @@ class HeldResource:
         return False
 
     def rivals(self, task: Task) -> list[Task]:
-        """Return the other pods, placed or pending, that cannot run at the same time as this one on any node."""
+        """Return the other pods, placed or pending, that cannot run at the same time as `task` on any node."""
         return []
 
     # ------------------------------------------------------------------ what it charges
@@ -113,7 +119,10 @@ class HeldResource:
         return None
 
     def charge_on(self, task: Task, node: Node) -> Amounts | None:
-        """Return what a pending task would take on a node; None if it does not fit, or its charge does not vary."""
+        """Return the amounts that a pending task would be charged if it were placed on `node`.
+
+        Return None if the task does not fit there, or if its charge is the same on every node.
+        """
         return None
 
     def charge_for(self, asked: Mapping[str, float]) -> Amounts:
@@ -123,7 +132,7 @@ class HeldResource:
     # ------------------------------------------------------------------ what a leaving pod frees
 
     def hide_leftovers(self, node: Node) -> bool:
-        """Make filters treat resources as free that are still allocated to pods which have left a node.
+        """Make filters treat a node's leftovers as free: resources still allocated to pods that have left it.
 
         Return True if the caller must undo this with `show_leftovers`.
         """
@@ -133,19 +142,23 @@ class HeldResource:
         """Undo `hide_leftovers`."""
 
     def expire(self, steady: float) -> Iterable[str]:
-        """Give up waiting for overdue allocations of departed pods to be released. Return the names of the affected
-        nodes.
+        """Stop expecting the release of resources that have stayed allocated for too long after their pods were gone.
+
+        `steady` is the current steady time. Return the names of the affected nodes.
         """
         return ()
 
     # ------------------------------------------------------------------ the bind
 
     def pre_bind_steps(self) -> Iterable[PreBindStep]:
-        """Return the work at the API server that binds wait for. It is called once."""
+        """Return the steps that must finish before a pod of this kind is bound, such as provisioning its volumes.
+
+        This is called once, when the cache is built.
+        """
         return ()
 
     def annotations(self, task: Task) -> dict[str, str] | None:
-        """Return annotations for the task's bind."""
+        """Return the annotations that the bind adds to the task's pod, or None."""
         return None
 
     def locks(self, task: Task) -> list[str]:
@@ -163,9 +176,7 @@ class HeldResource:
         return ""
 
     def capacity_written(self, node: Node) -> None:
-        """Restore this kind's cells in a node's table row, after the node's allocatable amounts were written to the
-        row.
-        """
+        """Write this kind's values into a node's row of the node table again, after the row was overwritten."""
 
     def node_gone(self, node: Node) -> None:
         """Forget a deleted node. Its tasks have left it."""
@@ -174,7 +185,10 @@ class HeldResource:
         """Recompute the state that was marked as outdated. It is called once after each batch of events."""
 
     def is_loading(self) -> bool:
-        """Return whether the kind's pods cannot be placed yet, because something is still being read after a start."""
+        """Return whether this kind is still reading its data after the scheduler's start.
+
+        Pods that use the kind must wait.
+        """
         return False
 
     def begin_session(self) -> None:
@@ -186,7 +200,7 @@ class HeldResource:
         """Switch to simulation: assume that controllers and node agents react at once when a pod is placed or ends."""
 
     def objects(self) -> Iterable[Object]:
-        """Return the objects with which a recording begins."""
+        """Return this kind's current API objects, which form the initial state of a recording for `vcsched replay`."""
         return ()
 
     def for_recording(self, obj: Object) -> Object | None:

@@ -51,7 +51,7 @@ class HeldResources:
         return found
 
     def join(self, task: Task) -> None:
-        """Link a task that has been added to the cluster state with what it holds."""
+        """Find the kinds of held resources that apply to a newly added task, and let each of them take the task in."""
         task.held = self.of(task)
         for kind in task.held:
             if kind not in self.in_use:
@@ -69,7 +69,10 @@ class HeldResources:
     # ------------------------------------------------------------------ charges
 
     def request_of(self, task: Task, node: Node | None = None) -> Request:
-        """Return a task's request including its charges. For a pending task, `node` gives the charges on that node."""
+        """Return a task's request including its charges for held resources.
+
+        Pass `node` to get the request that a pending task would have if it were placed on that node.
+        """
         least: Amounts = {}
         most: Amounts = {}
         for kind in task.held:
@@ -89,8 +92,11 @@ class HeldResources:
         return amounts
 
     def recharge(self, ledgers: Sequence[Ledger] = ()) -> None:
-        """Bring the requests of the outdated tasks up to date. In a session, call it when all `ledgers` have seen the
-        last operation."""
+        """Recompute the requests of the tasks in `outdated`, whose charges may have changed.
+
+        During a session, pass the plugins' `ledgers`, which are corrected too. They must already have counted the
+        statement's last operation, because each task's old request is subtracted from them.
+        """
         tasks, self.outdated = self.outdated, {}
         for task in tasks:
             with self._faults.isolate_pod(task):

@@ -1,6 +1,7 @@
-"""The interface through which the cache divides a resource into types. `resources.gpu_types` implements it.
+"""The interface through which the cache divides GPUs into types, such as A100 and H100.
 
-Types are not a `HeldResource`, because every pod with a GPU has them and no node filter needs them.
+`resources.gpu_types` implements it. GPU types are not a `HeldResource`, because they apply to every pod with a GPU and
+no node filter needs them.
 """
 
 from typing import TYPE_CHECKING, Protocol
@@ -13,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class ResourceTypes(Protocol):
-    """Adds a resource column for each type to what nodes offer and to what pods request."""
+    """Gives each GPU type a resource column, and fills it in for what nodes offer and for what pods request."""
 
     @property
     def columns(self) -> TypeColumns:
@@ -26,7 +27,7 @@ class ResourceTypes(Protocol):
         """Return the amounts that a node offers, by GPU type."""
 
     def request_of(self, task: Task, plain: Request, node: Node | None) -> Request:
-        """Return the request `plain` with amounts per GPU type added, for a task on `node` or without a node."""
+        """Return a task's request `plain` with the amounts per GPU type added. `node` is the task's node, or None."""
 
     def on_node(self, task: Task, request: Request, node: Node | None) -> Request:
         """Return `request` with the GPU types that the task gets on `node`.
@@ -35,7 +36,7 @@ class ResourceTypes(Protocol):
         """
 
     def last_charge(self, task: Task) -> Request:
-        """Return the request that a finished pod had on its node."""
+        """Return the request, including GPU types, that a finished pod had while it was on its node."""
 
     def settle(self) -> None:
         """Add columns for new GPU types, and recharge the pods whose types have changed."""

@@ -1,10 +1,10 @@
 """Turns NamespaceQueues into queues of the cluster state, and writes their conditions (spec 12).
 
-A NamespaceQueue that is not ready becomes a closed queue that deserves nothing. Its parent is then the root queue, so
-that it cannot affect a Queue that has not authorised it.
+A NamespaceQueue that is not ready becomes a closed queue that deserves nothing. Its parent depends on its past:
 
-The exception is a NamespaceQueue that was ready before. Its parent is the cluster Queue that it was last under, so that
-its running pods still count against that Queue.
+- If it was never ready, its parent is the root queue. It thus cannot affect a Queue that has not authorised it.
+- If it was ready before, its parent is the cluster Queue that it was last under. Its running pods thus still count
+  against that Queue.
 """
 
 from datetime import UTC, datetime
@@ -50,7 +50,7 @@ class NamespaceQueues:
         self._changed.add(key)
 
     def delete(self, key: str) -> None:
-        """Remove an object and its queue."""
+        """Forget a deleted NamespaceQueue, and remove its queue from the cluster state."""
         if self.objects.pop(key, None) is not None:
             self._judged_for = None
             self._last_top.pop(key, None)
@@ -74,7 +74,11 @@ class NamespaceQueues:
         self._judged_for = state.global_version, self.has_tree
 
     def _as_queue(self, key: str, obj: NamespaceQueue, verdict: Verdict) -> Queue:
-        """Return the Queue for a NamespaceQueue. A tenant cannot set its node groups, namespaces or annotations."""
+        """Return the Queue object that stands for a NamespaceQueue.
+
+        `verdict` is the result of validating the NamespaceQueue. Node group affinity, allowed namespaces and
+        annotations are not copied, because a tenant must not set them.
+        """
         given, meta = obj.spec, obj.metadata
         if verdict.reason:
             top = self._last_top.get(key, "")
@@ -92,7 +96,8 @@ class NamespaceQueues:
     def _report(self, key: str, obj: NamespaceQueue, verdict: Verdict) -> None:
         """Write a NamespaceQueue's conditions if they changed.
 
-        A condition that stays True keeps another writer's text.
+        A condition that is already True is left alone, even if another controller gave it a different reason or
+        message.
         """
         cache, meta = self._cache, obj.metadata
         allowed = f"Queue {verdict.top} allows namespace {meta.namespace}"

@@ -22,7 +22,8 @@ if TYPE_CHECKING:
 class PodQueues:
     """Checks that a pod's queue annotation agrees with its job's queue.
 
-    `moved` has the jobs that changed their queue while they had pending pods. `outdated` empties it.
+    `moved` has the jobs that changed their queue while they had pending pods. The method `outdated` returns the pods to
+    check again, and empties `moved`.
     """
 
     def __init__(self, cluster_state: ClusterState) -> None:

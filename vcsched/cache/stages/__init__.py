@@ -1,2 +1,5 @@
-"""Gangs whose pods come in stages. `placeholders` keeps a task for each pod to come; `templates` and `rollouts` say
-which these are, for operators and for Deployments."""
+"""Gangs whose pods are created in stages.
+
+`placeholders` keeps a task for each pod that is still to come. `templates` predicts these pods for the workloads of
+operators, and `rollouts` for Deployments.
+"""

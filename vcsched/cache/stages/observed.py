@@ -1,7 +1,7 @@
 """Predicts what webhooks and admission plugins will add to a gang's later pods, from one of its existing pods.
 
-When in doubt, the prediction lets a placeholder fit too many nodes. A placeholder that fits too few nodes would keep
-its gang waiting for ever.
+When in doubt, the prediction leaves the placeholder less constrained than the real pod may be. A placeholder that is
+constrained too much might fit nowhere, and would keep its gang waiting for ever.
 """
 
 from typing import TYPE_CHECKING
@@ -65,9 +65,10 @@ class ObservedAdmission:
         return replace(pod, spec=admitted)
 
     def _injected(self, containers: tuple[Container, ...], traits: TemplateTraits) -> tuple[Container, ...]:
-        """Return those of the sibling pod's `containers` that admission injected.
+        """Return the sidecars among the sibling pod's `containers`: those that admission added and its template lacks.
 
-        Return none if a pod whose template has these `traits` would not get the same injections.
+        `traits` describe the placeholder's template. Return nothing if that template has other injection settings than
+        the sibling's.
         """
         if not self._is_of_template or traits.injection != self._traits.injection:
             return ()

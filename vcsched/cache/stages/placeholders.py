@@ -2,7 +2,8 @@
 
 Each pod that is still to come gets a placeholder. A placeholder is an ordinary task, so ordering, limits, placement,
 reservations and evictions all see the whole gang. But nothing is written to the API server for a placeholder. Binding
-one only holds resources on its node. The hold ends when the real pod is nominated to that node, or when the time is up.
+one only holds resources on its node. The hold ends when the real pod arrives and is nominated to that node, or when the
+pod has not arrived within the configured time.
 """
 
 from collections import defaultdict, deque
@@ -38,10 +39,10 @@ class Unforeseeable(Exception):
 
 
 class Slot(NamedTuple):
-    """Identifies one future pod of a gang by role and number.
+    """Identifies one future pod of a gang by its role and its index in that role.
 
-    `beyond` is set if the pod will replace pods of an earlier stage that have not ended yet. It has the amounts that
-    the pod needs on top of what those earlier pods will free.
+    `beyond` is set if the pod starts only after pods of an earlier stage have ended, and so can reuse their resources.
+    It has the (resource, amount) pairs that the pod needs on top of those resources.
     """
 
     role: Role
@@ -59,10 +60,10 @@ class Forecast(Protocol):
     obstacle: str  # after `slots`: why some of them can never fit, or ""
 
     def slots(self, present: list[Task]) -> list[Slot]:
-        """Return a slot for each pod that the gang needs in addition to the `present` ones."""
+        """Return the role and index of each pod that the gang needs in addition to its existing pods in `present`."""
 
     def pod(self, slot: Slot) -> Pod:
-        """Return the placeholder pod for a slot."""
+        """Return the placeholder pod for the future pod that `slot` identifies."""
 
 
 def live_pods(job: Job) -> list[Task]:
@@ -91,7 +92,10 @@ class StagedGang:
 
 
 class Placeholders:
-    """Maintains the placeholder pods of all staged gangs. The callback `outdate` schedules a gang's next `update`."""
+    """Maintains the placeholders of all gangs whose pods are created in stages.
+
+    The callback `outdate(job)` asks the cache to call `update` for that job before the next session.
+    """
 
     def __init__(self, cache: SchedulerCache, outdate: Callable[[Job], None]) -> None:
         self._cache = cache
@@ -103,7 +107,10 @@ class Placeholders:
         self._count = 0
 
     def configure(self, hold_s: float) -> None:
-        """Set how long resources are held after the latest start of a gang's pod. With 0 there are no placeholders."""
+        """Set for how many seconds resources are held for a gang's later pods. With 0 there are no placeholders.
+
+        The time counts from the most recent start of one of the gang's pods.
+        """
         if hold_s != self._hold_s:
             self._hold_s = hold_s
             for job in self._gangs:
@@ -132,9 +139,10 @@ class Placeholders:
                     self._outdate(job)
 
     def _surroundings(self, job: Job) -> Hashable:
-        """Return a value that changes when nodes or queue limits change.
+        """Return a value that changes when nodes, queue limits or the job's queue change.
 
-        Nodes and limits decide which resources of one stage the next stage can reuse.
+        The job's placeholders must then be rebuilt, because these facts decide which resources of one stage the next
+        stage can reuse.
         """
         state = self._cache.cluster_state
         return state.node_log.position, state.global_version, job.queue
@@ -157,7 +165,7 @@ class Placeholders:
         return [task for gang in self._holding.values() for task in gang.placeholders.values() if task.node is not None]
 
     def awaited(self, job: Job) -> tuple[int, float]:
-        """Return the number of a gang's placeholders, and when they expire."""
+        """Return the number of a gang's placeholders, and the unix time at which they expire."""
         gang = self._gangs.get(job)
         return (0, inf) if gang is None else (len(gang.placeholders), gang.until)
 
@@ -197,11 +205,11 @@ class Placeholders:
         self._remove(gang, list(gang.placeholders))
 
     def update(self, job: Job, forecast: Forecast | None, *, is_waiting: bool) -> None:
-        """Update a gang's placeholders to match the gang's pods and `forecast`. If `forecast` is None, remove all
-        placeholders.
+        """Add and remove a gang's placeholders, so that there is one for each pod that `forecast` still expects.
 
-        Pass `is_waiting` if the gang has pending pods that must not start without placeholders. The placeholders are
-        then kept even after the gang's hold has ended.
+        If `forecast` is None, remove all placeholders. They are also removed when the expected pods have not come in
+        time. Pass `is_waiting` to prevent that, if the gang has pending pods that may start only together with the
+        placeholders.
         """
         gang, live = self._gangs.setdefault(job, StagedGang()), live_pods(job)
         forecast = forecast if self._hold_s else None
@@ -225,9 +233,10 @@ class Placeholders:
             self._holding.pop(job, None)
 
     def _time_limit(self, gang: StagedGang, live: list[Task]) -> float:
-        """Return the unix time at which a gang's hold ends; infinity if none of its pods has a node.
+        """Return the unix time until which resources are held for a gang's later pods. `live` are its existing pods.
 
-        The time counts from the latest start of a pod, so a scheduler restart does not extend the hold.
+        Return infinity if none of these has a node. The time counts from the most recent `startTime` of a pod, so a
+        scheduler restart does not extend the hold.
         """
         if not gang.bound_at or any(task.status == BINDING for task in live):
             gang.bound_at = self._cache.clock()
@@ -269,7 +278,8 @@ class Placeholders:
     def _stands(self, task: Task, awaits_stage: bool) -> bool:
         """Return whether a placeholder can be kept unchanged.
 
-        A placeholder on a node can be kept only while the gang's hold lasts, which `awaits_stage` says.
+        A pending placeholder can. A placeholder on a node can only if `awaits_stage` is true, which means that
+        resources are still held for it. An evicted placeholder cannot.
         """
         if task.status == RELEASING or not task.is_placeholder or task.uid not in self._cache.cluster_state.tasks:
             return False
@@ -285,7 +295,7 @@ class Placeholders:
                 state.changes += 1
 
     def give_up(self, job: Job, cause: str) -> None:
-        """Remove a gang's placeholders, and warn once of the cause."""
+        """Remove a gang's placeholders, and send a warning event with the `cause`, unless it was just sent."""
         gang = self._gangs.setdefault(job, StagedGang())
         self._release(job, gang)
         text = f"no resources are held for the pods that its operator creates later: {cause}"
@@ -295,7 +305,10 @@ class Placeholders:
 
 
 def _hand_over(replaced: dict[Slot, Task], job: Job) -> None:
-    """Nominate a gang's new pods, in rank order, to the nodes of the `replaced` placeholders."""
+    """Nominate a gang's newly created pods to the nodes that their placeholders held.
+
+    `replaced` has these placeholders. Within each role, pods and placeholders are paired in rank order.
+    """
     nodes: dict[str, deque[str]] = defaultdict(deque)
     for slot in sorted(replaced, key=lambda slot: slot.number):
         if name := replaced[slot].node_name or nominated_node_name(replaced[slot]):

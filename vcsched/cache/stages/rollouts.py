@@ -1,8 +1,9 @@
 """Gangs of Deployments and StatefulSets during an update or a scale-down (docs/concepts/gangs.md#rolling-updates).
 
-Each ReplicaSet (revision) of a Deployment is a job. The Deployment creates further pods only when the first new pods
-are ready, so no revision reaches the gang's minimum by itself. The running pods of the other revisions therefore count
-towards the minimum. If no such pods run, placeholders stand for the pods that the newest revision will still get.
+Each ReplicaSet (revision) of a Deployment is a job. In a rolling update, the Deployment creates a few new pods, and
+more only when these are ready. If the new pods had to wait for the gang's whole minimum, the update would never
+proceed. The running pods of the other revisions therefore count towards the minimum. If no such pods run, placeholders
+stand for the pods that the newest revision will still get.
 """
 
 from typing import TYPE_CHECKING
@@ -57,7 +58,7 @@ class Rollouts:
         return job in self._starting
 
     def refresh(self) -> None:
-        """Bring minima and placeholders up to date for a session."""
+        """Update the minimums and placeholders of the gangs that are in a rolling update, before a session."""
         cache, before, self._followed = self._cache, self._followed, {}
         for workload in sorted(self._unsettled):
             revisions = list(self._revisions[workload].values())
@@ -120,7 +121,7 @@ class Rollouts:
 
 
 class _Copies:
-    """The `Forecast` for a revision: copies of the pod `like`, until the revision has `most` pods."""
+    """Predicts the missing pods of a ReplicaSet or StatefulSet: copies of the pod `like`, up to `most` in all."""
 
     def __init__(self, like: Task, most: int) -> None:
         self._like, self.most, self.obstacle = like, most, ""

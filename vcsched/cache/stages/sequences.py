@@ -1,7 +1,8 @@
 """Computes the placeholders for JobSet stages that start only after earlier stages have completed.
 
-Such a stage can reuse the resources of the earlier pods, so its placeholders request only the remainder. A sequence of
-stages thus counts as much as its largest stage.
+Such a stage can reuse the resources of the earlier pods, so its placeholders request only what it needs on top of them.
+For example, if a stage with 8 GPUs follows one with 2, its placeholders request 6. A sequence of stages thus counts as
+much as its largest stage.
 """
 
 import heapq
@@ -32,17 +33,17 @@ if TYPE_CHECKING:
 Taken = dict[str, list[float]]
 """The amounts that a group of pods takes, by resource, with one entry for each pod."""
 Beyond = tuple[tuple[str, float], ...]
-"""What a placeholder takes, by resource."""
+"""The (resource, amount) pairs that a placeholder needs on top of what earlier stages will free."""
 
 _CLAIMS = "claims/"  # begins a resource name that stands for the device claims of one pod
 
 
 class Peak(NamedTuple):
-    """The most resources that a role and the stages before it use at any one time.
+    """The most resources that a role, or the stages that it follows, use at one time. A later stage can reuse them.
 
-    - `taken`: these resources.
     - `pod`: one of the role's pods.
     - `nodes`: the nodes on which the role's pods are placed.
+    - `taken`: the resources, with one amount per pod.
     """
 
     role: Role
@@ -78,10 +79,11 @@ def limits_of(state: ClusterState, job: Job | None) -> Amounts:
 
 
 def freed_for(state: ClusterState, pod: Pod, count: int, peaks: list[Peak], limits: Amounts) -> Taken:
-    """Return the resources that earlier roles will free for `count` copies of `pod`. `peaks` describes those roles.
+    """Return the resources of earlier roles that `count` copies of `pod` can reuse. `peaks` describes those roles.
 
-    An earlier role may run only on nodes that `pod` cannot use. Such a role frees nothing but queue capacity. So it
-    counts for a resource only if both stages together would exceed the queue's `limits` for that resource.
+    Normally only the roles count that run on nodes which `pod` can use too. The exception is a resource of which both
+    stages together would need more than the queue's `limits` allow. For that resource all roles count, because their
+    end frees room in the queue, wherever they ran.
     """
     usable, request = _capacity_for(state, pod), pod_request(pod)
     nodes = state.nodes_by_name.values()
@@ -137,16 +139,16 @@ def beyond(pod: Pod, count: int, earlier: Taken) -> list[Beyond]:
 
 
 def _remainders(asked: float, count: int, earlier: list[float]) -> list[float]:
-    """Return how much of one resource each of `count` pods still lacks, in ascending order.
+    """Return how much of one resource each of `count` later pods needs on top of what earlier pods free.
 
-    Each pod needs `asked`. `earlier` has the amounts that earlier pods will free, which are divided among the new pods.
-    A pod's freed amount plus its remainder fits wherever the pod would fit.
-
-    A freed amount above `asked` covers several pods, and their number is rounded up. Otherwise a remainder might fit on
-    no node, although each stage fits.
+    The list is in ascending order. Each later pod needs `asked`. `earlier` has one amount for each earlier pod, and
+    these are divided among the later pods. For example, with `asked` 4, `count` 2 and `earlier` [3], the result is [1,
+    4].
     """
     dealt = [0.0] * count
     for used in sorted(earlier, reverse=True) if asked else ():
+        # An amount above `asked` covers several pods, and their number is rounded up. Otherwise a remainder might fit
+        # on no node, although each stage fits. A pod's freed amount plus its remainder must fit wherever the pod would.
         for _ in range(min(count, ceil(used / asked))):
             heapq.heapreplace(dealt, dealt[0] + used)
     left, remainders = count * asked - sum(earlier), []
@@ -178,8 +180,9 @@ def reduced(pod: Pod, amounts: Amounts) -> Pod:
 
 
 def _identifying(labels: dict[str, str]) -> dict[str, str]:
-    """Return only the labels that give a pod's role and rank.
+    """Return only the labels that give a placeholder's role and rank.
 
-    Other labels could match the anti-affinity of a pod of an earlier stage.
+    Its other labels could match the anti-affinity of an earlier stage's pod, although the two never run at the same
+    time.
     """
     return {key: labels[key] for key in (keys.JOBSET_ROLE, keys.JOBSET_JOB_INDEX, keys.COMPLETION_INDEX)}

@@ -1,4 +1,4 @@
-"""The pods of a staged gang that its operator has yet to create, and the placeholder for each."""
+"""Builds the placeholders for the pods that a staged gang's operator has yet to create, from pod templates."""
 
 from collections import defaultdict
 from typing import TYPE_CHECKING
@@ -29,7 +29,7 @@ _OF_GANG = (keys.SPARK_SELECTOR, keys.LWS_GROUP_KEY, keys.JOBSET_PRIORITY)  # la
 
 
 def number_of(role: Role, task: Task) -> int | None:
-    """Return the number of a pod in its role, or None if the pod has no index."""
+    """Return a pod's index among all pods of its role, counted from 0. Return None if the pod has no index."""
     meta = task.pod.metadata
     if (rank := rank_of(meta)) is None:
         return None
@@ -38,7 +38,11 @@ def number_of(role: Role, task: Task) -> int | None:
 
 
 class FromTemplates:
-    """The `Forecast` that builds a gang's future pods from the templates of `roles`. `sibling` is an existing pod."""
+    """Predicts the future pods of a staged gang from the pod templates of `roles`, the roles that have not started.
+
+    `origin` is the gang's workload. `sibling` is an existing pod of the gang, which shows what admission webhooks will
+    add.
+    """
 
     def __init__(self, cache: SchedulerCache, origin: Workload, roles: list[Role], sibling: Task) -> None:
         self._cache, self._origin, self._sibling = cache, origin, sibling
@@ -73,9 +77,10 @@ class FromTemplates:
         return found
 
     def _freed_for(self, role: Role, pod: Pod, count: int, peaks: dict[str, sequences.Peak]) -> sequences.Taken:
-        """Return the resources that earlier stages free for a role.
+        """Return the resources of earlier stages that `count` copies of `pod`, the future pods of `role`, can reuse.
 
-        The result is empty if the role can never fit, so that its gang waits.
+        If these pods would not fit even on empty nodes, return nothing and set `obstacle`. Their placeholders then
+        request the full amounts and fit nowhere, which keeps the gang from starting.
         """
         state, before = self._cache.cluster_state, [peaks[name] for name in role.after if name in peaks]
         if not before:

@@ -1,8 +1,8 @@
-"""Accounting: the only writer of sums, counts and index sets.
+"""Accounting: the only code that changes the sums and counts of nodes, jobs and queues, and the indexes of jobs.
 
-A task's contribution to every sum is a function of (request, status, node, hidden). `place` takes the old contribution
-away and adds the new one, so undoing a move is the move back, in whatever order (docs/design.md#undo-journal).
-Everything a sum depends on is changed here and nowhere else; `tests/support/verify` recomputes it all from the objects.
+What a task adds to the sums depends only on its request, its status, its node and `Task.hidden`. `place` subtracts the
+old amounts and adds the new ones. A move is therefore undone by placing the task back, and moves can be undone in any
+order (docs/design.md#undo-journal). `tests/support/verify` recomputes all sums from the objects.
 """
 
 from collections.abc import Iterable, Mapping
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 class Accounting:
-    """Changes the status and place of tasks, jobs and queues, and every sum that follows from them."""
+    """Changes the status and node of tasks and the queue of jobs, and updates every sum that depends on them."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self.cluster_state = cluster_state
@@ -95,7 +95,7 @@ class Accounting:
             task.request = request
 
     def set_request(self, task: Task, request: Request) -> None:
-        """Give a task another request, because it takes other amounts of a held resource."""
+        """Replace a task's request and update all sums, after its charge for a held resource has changed."""
         node, job = task.node, task.job
         for sign in (-1.0, 1.0):
             if node is not None:
@@ -112,7 +112,10 @@ class Accounting:
             self.touch(job)
 
     def set_lingering(self, task: Task) -> None:
-        """Count a terminating task as occupying its node from now on."""
+        """Stop expecting an overdue terminating task to free its resources.
+
+        On its node it counts as a running task again.
+        """
         node = task.node
         if node is not None:
             self._leave(task, node)
@@ -250,7 +253,10 @@ class Accounting:
     # ------------------------------------------------------------------ nodes
 
     def set_capacity(self, node: Node, alloc: dict[str, float], plain: dict[str, float]) -> None:
-        """Give a node its allocatable amounts (with and without oversubscription); sums of tasks stay."""
+        """Write a node's allocatable amounts to the node table, and recompute its free amounts.
+
+        `alloc` includes oversubscription, and `plain` does not.
+        """
         nodes, index, row = self.cluster_state.nodes, self.cluster_state.space.index, node.row
         nodes.alloc[:, row] = nodes.view_alloc[:, row] = 0.0
         for name, amount in alloc.items():
@@ -264,7 +270,10 @@ class Accounting:
             log.rows.append(row)
 
     def touch_nodes(self, rows: Iterable[int]) -> None:
-        """Mark nodes as changed although their objects are the same."""
+        """Mark the nodes in `rows` as changed, so that cached results for them are dropped.
+
+        Use this if something about these nodes has changed that their Node objects do not show.
+        """
         state = self.cluster_state
         for row in rows:
             state.changes += 1
@@ -272,7 +281,7 @@ class Accounting:
                 log.rows.append(row)
 
     def drop_node(self, node: Node) -> None:
-        """Free the row of a deleted node, which stays as a tombstone. Its tasks must have been removed before."""
+        """Mark the table row of a deleted node as dead. The node's tasks must have been removed first."""
         self.cluster_state.nodes.free(node.row)
         self.cluster_state.room_log.rows.append(node.row)
         self.cluster_state.node_log.rows.append(node.row)
@@ -280,7 +289,7 @@ class Accounting:
     # ------------------------------------------------------------------ jobs and queues
 
     def touch(self, job: Job) -> None:
-        """Mark a job as changed, so that its status, reason and reservations are computed again."""
+        """Mark a job as changed, so that the next session tries it again and recomputes its status and sums."""
         cluster_state = self.cluster_state
         cluster_state.job_log.latest[job] = None
         if job.queue is not None:
@@ -297,7 +306,7 @@ class Accounting:
             cluster_state.touched_queues[job.queue.name] = job.queue
 
     def index(self, job: Job) -> None:
-        """Put a job into the index sets it belongs to, and take it out of the others."""
+        """Update whether a job is listed in `waiting_admission`, `placeable`, `best_effort` and `passed_over`."""
         cluster_state = self.cluster_state
         _keep(cluster_state.waiting_admission, job, job.pending_phase)
         _keep(cluster_state.placeable, job, job.placeable > 0)
@@ -316,7 +325,7 @@ class Accounting:
         self.touch(job)
 
     def set_phase(self, job: Job, phase: str) -> None:
-        """Change the phase as this scheduler sees it."""
+        """Set a job's PodGroup phase in the cluster state. Nothing is written to the API server."""
         if phase != job.phase:
             job.phase, waited = phase, job.pending_phase
             self.cluster_state.passed_over.discard(job)
@@ -360,8 +369,9 @@ class Accounting:
         self.cluster_state.priorities.count(job, int(sign))
 
     def set_contribution(self, job: Job, contribution: Contribution | None) -> None:
-        """Replace what a job adds to its queue's reserved sums (`CONTRIBUTIONS`). Also update the sums in
-        `passed_over`.
+        """Replace what a job adds to its queue's sums in `CONTRIBUTIONS`, such as the minimum that it has reserved.
+
+        None removes the job from these sums. The sums of `ClusterState.passed_over` are updated too.
         """
         self.cluster_state.passed_over.changed(job)
         if contribution == job.contribution or (queue := job.queue) is None:

@@ -1,8 +1,9 @@
-"""Compaction: the rows of deleted nodes are reused, and the values that no node has are dropped, between sessions.
+"""Compacts the node table between sessions: removes the rows of deleted nodes, and label values that no node has.
 
-Node rows are append-only, so that row order is first-seen order. In a cluster whose nodes change all day, the rows of
-deleted nodes would soon outnumber the others. Code that keeps row numbers over sessions must compare
-`cluster_state.epoch` (docs/design.md#tables).
+A new node always gets a new last row, so that the rows are in the order in which the nodes were first seen. In a
+cluster whose nodes change all day, the rows of deleted nodes would soon outnumber the others. Compaction renumbers the
+rows. Code that keeps row numbers between sessions must drop them when `cluster_state.epoch` changes
+(docs/design.md#tables).
 """
 
 from typing import TYPE_CHECKING
@@ -20,8 +21,9 @@ MOST_ABSENT = 64  # columns of labels that pods name and no node has
 def compact_if_due(cluster_state: ClusterState) -> None:
     """Compact the node table if a quarter of its rows belong to deleted nodes, or if a column has many outdated values.
 
-    A value is outdated if no node has it any more. Such values cost time, because rules are evaluated for every value.
-    They pile up when a value differs for each node and time, as an autoscaler's taints do.
+    A label value or set of taints is outdated if no node has it any more. Outdated values cost time, because a filter
+    is evaluated once for every distinct value. They pile up if each is unique, like an autoscaler's taints, which
+    contain a timestamp.
     """
     rows, labels = cluster_state.nodes.n, cluster_state.label_columns
     dead = rows - len(cluster_state.nodes_by_name)

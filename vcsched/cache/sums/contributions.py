@@ -1,9 +1,9 @@
-"""Computes what a job adds to the reserved sums of its queue.
+"""Computes each job's *contribution*: what the job adds to four sums of its queue that admission reads.
 
-Four sums of a queue depend on whole jobs and not on single tasks: on each job's phase, minimum and held resources. Each
-job has one *contribution* to these sums. Before a session opens, the contributions of the changed jobs are recomputed,
-and `accounting` replaces the old ones. The sums do not change during a session, so a plugin must itself add the jobs
-that it admits (spec 05 §1.2, §11.1, docs/design.md#incremental-sums).
+These sums (`CONTRIBUTIONS`) depend on each job's phase, its minimum and the resources that its pods hold, so they
+cannot be updated task by task. The contributions of the changed jobs are recomputed before a session opens. The sums do
+not change during a session. A plugin must therefore keep its own count of the jobs that are admitted in the session
+(spec 05 §1.2, §11.1, docs/design.md#incremental-sums).
 """
 
 from typing import TYPE_CHECKING
@@ -20,18 +20,18 @@ INQUEUE, ADMITTED, RUNNING_RESERVE, ELASTIC = range(4)
 
 
 def contribution(job: Job, cluster_state: ClusterState) -> Contribution:
-    """Return what a job adds to the reserved sums of its queue now.
+    """Return what a job adds to four sums of its queue, as (sum, resource column, amount) triples. The sums are:
 
     - `INQUEUE`: what an Inqueue or running job lacks of its minimum resources.
     - `ADMITTED`, for overcommit: the whole minimum resources of an Inqueue job.
     - `RUNNING_RESERVE`, for overcommit: what a running job lacks of its minimum resources.
     - `ELASTIC`: what a job holds beyond its minimum resources.
 
-    A job counts as running here if it holds its minimum number of pods, or has just lost pods. So a job whose driver is
-    done does not reserve again.
+    A job counts as running here if its minimum number of pods hold resources, or if it awaits replacements for lost
+    pods. A job that is below its minimum because pods have succeeded, such as its driver, does not count as running.
 
-    A job reserves nothing if it was passed over, is denied its queue, was stopped by an internal error, or has a stray
-    task.
+    Some jobs add only to `ELASTIC`: an admitted job that cannot start now, a job that is denied its queue, a job that
+    an internal error has stopped, and a job with a pod whose `nodeName` no node has.
     """
     holding = readiness.holding(job.counts)
     found: list[tuple[int, int, float]] = []

@@ -1,8 +1,8 @@
-"""Deltas: what a task adds to a row of a table, as one vector for each kind of move and request.
+"""Deltas: precomputed vectors that add a task's request to all sums in one row of a table at once.
 
 A placement changes thirty cells of three tables. Changing them one by one would cost more than the rest of the
-placement; adding one vector per row costs half a microsecond (`columns.table`). Amounts are integral, so sums stay
-exact.
+placement; adding one vector per row costs half a microsecond (`columns.table`). Amounts are whole numbers, so the
+floating-point sums stay exact.
 """
 
 from collections.abc import Mapping
@@ -22,8 +22,9 @@ LIMIT = 2_000  # requests whose vectors are kept
 class Deltas(dict[Request, FloatArray]):
     """Cache of the vector that a request adds to a row of a table, read as `deltas[request]`.
 
-    `signs` gives the request's factor for each column of amounts. `counts_pods` says whether the pod also counts in the
-    numbers that Kubernetes' scorers read.
+    `signs` maps each affected sum to the factor with which the request counts in it, as in `{"used": 1, "idle": -1}`.
+    If `counts_pods` is set, the vector also updates a node's pod count and its `view_nonzero_*` sums, which Kubernetes'
+    scores read. The cache is emptied when it is full or a resource column is added.
     """
 
     def __init__(self, table: Table, signs: Mapping[str, int], *, counts_pods: bool = False) -> None:

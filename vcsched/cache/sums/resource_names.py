@@ -1,8 +1,9 @@
 """Frees the table columns of unused resources, between sessions.
 
-A resource is unused if no node offers it and no object names it any more. Resources that no node offers get a limited
-number of columns (`columns.space`), and deleted jobs must not use these up. Columns are freed only when none is left.
-So the search never runs in a cluster whose users request only existing resources.
+A resource is unused if no node offers it and no object names it any more. Resources that no node offers, such as
+misspelt names, get a limited number of columns (`columns.space`), and deleted jobs must not use these up. The search
+for unused resources runs only when that limit is reached. It thus never runs in a cluster whose users request only
+existing resources.
 """
 
 from typing import TYPE_CHECKING
@@ -16,7 +17,10 @@ if TYPE_CHECKING:
 
 
 def free_unused_columns(cache: SchedulerCache) -> None:
-    """Free unused columns if none is left, and reread the objects that got none. No session may be open."""
+    """Free the table columns of resources that nothing offers or names any more, if the limit on columns is reached.
+
+    The objects that were refused for lack of a column are then read again. No session may be open.
+    """
     state = cache.cluster_state
     if _lacks_columns(cache) and (unused := _unused(state)):
         state.space.free(unused)
@@ -26,7 +30,7 @@ def free_unused_columns(cache: SchedulerCache) -> None:
 
 
 def _lacks_columns(cache: SchedulerCache) -> bool:
-    """Return whether the columns for resources that no node offers are used up, or an object was refused one."""
+    """Return whether the columns for resources that no node offers are used up, or an object did not get one."""
     if len(cache.cluster_state.space.unoffered) >= MOST_UNOFFERED:
         return True
     return any(NO_COLUMN in flaw for flaw in cache.refused.values())
@@ -53,9 +57,7 @@ def _unused(state: ClusterState) -> set[str]:
 
 
 def _has_amounts(state: ClusterState, column: int) -> bool:
-    """Return whether any node or job has a nonzero amount in a resource column.
-
-    Nodes must be checked too: a node can have an amount in a GPU type's column without offering that resource itself.
-    """
+    """Return whether any node or job has a nonzero amount in a resource column."""
+    # Nodes are checked too: a node can have an amount in a GPU type's column without offering that resource itself.
     tables = state.job_table, state.nodes
     return any(getattr(table, name)[column, : table.n].any() for table in tables for name in table.AMOUNTS)

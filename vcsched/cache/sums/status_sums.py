@@ -46,5 +46,5 @@ COUNTS_IN = [
 
 
 def status_on_node(task: Task) -> int:
-    """Return the status by which a task counts in the sums of its node."""
+    """Return the status by which a task counts in its node's sums. An overdue terminating task counts as Running."""
     return RUNNING if task.lingers else task.status

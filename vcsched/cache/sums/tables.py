@@ -20,10 +20,11 @@ if TYPE_CHECKING:
 
 
 class NodeColumns[Amounts, Number, Flag]:
-    """Every column of the node table, declared here and nowhere else.
+    """The declaration of every column of the node table.
 
-    The table has them as arrays and its `cells` as memoryviews; `search.nodes` shows them to filters and scores, many
-    rows as arrays or one row in floats.
+    The type parameters let one declaration serve several views. The table has the columns as numpy arrays, and
+    `table.cells` has them as memoryviews. `search.nodes` gives them to filters and scores, as arrays for many nodes or
+    as floats for one node.
     """
 
     alloc: Amounts  # allocatable, oversubscription included

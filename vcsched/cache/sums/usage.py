@@ -29,7 +29,10 @@ class ResourceUsers(NamedTuple):
 
 
 class ResourceUsage:
-    """Usage figures of the current cluster state, in each resource's unit. An unknown resource has 0."""
+    """Says how much of a resource the cluster has, how much is free, and which jobs use it.
+
+    Amounts are in the resource's own unit. For a resource that the cluster does not know, `total` and `free` return 0.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
@@ -88,7 +91,11 @@ class ResourceUsage:
         return ResourceUsers(used, jobs, self._job_at(row, column), float(amounts[row]))
 
     def _job_at(self, row: int, column: int) -> Job | None:
-        """Return the job of a row of the job table. The column's last largest user is tried first."""
+        """Return the job in a row of the job table.
+
+        The caller has found it to be the largest user of the resource `column`.
+        """
+        # The resource's previous largest user is tried first, to avoid scanning all jobs.
         jobs, known = self._cluster_state.jobs, self._largest.get(column)
         if known is None or known.row != row or jobs.get(known.key) is not known:
             known = next((job for job in jobs.values() if job.row == row), None)

@@ -1,6 +1,8 @@
 """The list of holds: resources that are idle, but withheld for a job that does not use them yet.
 
-Each mechanism enforces its own holds, and reports them here. Only reasons and answers read the list.
+Each feature that withholds resources, such as reservation, enforces its own holds and reports them here. The list
+serves to explain why jobs wait and to answer questions. Autoscaling also reads it, to see which idle nodes are held for
+other jobs.
 """
 
 from bisect import bisect_left
@@ -21,8 +23,14 @@ if TYPE_CHECKING:
 
 
 HoldScope = tuple[float, int, float, str]
-"""Selects the holds that a job must respect: the job's priority, its table row (its own holds do not count), its
-expected end, and its queue if the firm holds of other queues count whatever their priority is."""
+"""The facts about a waiting job that decide which holds it must respect. Jobs with equal scopes share results.
+
+1. Its priority.
+2. Its row in the job table, because its own holds do not count against it.
+3. The unix time by which it would end.
+4. Its queue, if it must respect the firm holds (`Hold.is_firm`) of other queues despite a higher priority; otherwise
+   "".
+"""
 
 _NO_JOB: Final = -2
 _ANY_QUEUE: Final = "*"  # stands for each queue without firm holds, so that their jobs share a scope
@@ -32,8 +40,8 @@ class HoldTable:
     """The holds of a session as arrays, with one entry for each hold and node.
 
     - `of_job`: the holds that have nodes, by job key.
-    - `first_in`: by queue name, the first hold that jobs of every priority must respect.
-    - `admitted`: the first hold that has no nodes.
+    - `first_in`: by queue name, the first hold of that queue's jobs that even a higher priority cannot override.
+    - `admitted`: the first hold without nodes. Such a hold only counts against the admission of other jobs.
     - `of_capability`: the holds that only use up a queue's capability, by job key. No other attribute includes them.
     """
 
@@ -74,7 +82,10 @@ class HoldTable:
         return self._entries[scope]
 
     def without(self, free: FloatArray, scope: HoldScope) -> FloatArray:
-        """Return `free` (by resource and node row) minus the amounts of the holds in `scope`, but at least 0."""
+        """Return `free`, by resource and node row, minus the holds that a job with this `scope` must respect.
+
+        No amount falls below 0.
+        """
         left, entries = free.copy(), self.entries(scope)
         np.subtract.at(left.T, self.rows[entries], self.amounts[entries])
         return np.maximum(left, 0.0)
@@ -97,19 +108,25 @@ class Withheld:
         self.version = 0
 
     def begin(self) -> None:
-        """Start collecting a session's holds.
+        """Start collecting the holds of a new session.
 
-        The old holds stay valid until `publish`. A session that only answers an API question about job order never
-        calls `publish`.
+        The previous holds stay valid until `publish` is called. They thus outlast a session that is opened only to
+        answer a question about the order of jobs, and that publishes nothing.
         """
         self._reported = []
 
     def report(self, source: Callable[[], list[Hold]]) -> None:
-        """Add a function that returns holds of this session. It may be called after the session has ended."""
+        """Add a function that returns some of this session's holds.
+
+        The function is called when the holds are first read, which may be after the session has ended.
+        """
         self._reported.append(source)
 
     def publish(self, unbound: list[Task]) -> None:
-        """Replace the holds with those that the closing session has reported."""
+        """Replace the holds with those that the closing session has reported.
+
+        `unbound` has the tasks that are on a node in the cluster state only to hold resources there.
+        """
         self._sources, self._reported, self._table, self.unbound = self._reported, [], None, unbound
         self._layout = self._cluster_state.epoch, self._cluster_state.space.width
         self.version += 1
@@ -124,7 +141,10 @@ class Withheld:
         return self._table
 
     def unused(self) -> FloatArray:
-        """Return, by resource and node row, what no bound pod requests. It includes what is withheld."""
+        """Return the amounts that no bound pod requests, by resource and node row.
+
+        Resources under a hold count as unused.
+        """
         nodes = self._cluster_state.nodes
         unused: FloatArray = nodes.idle[:, : nodes.n].copy()
         for task in self.unbound:
@@ -135,7 +155,8 @@ class Withheld:
         return unused
 
     def available(self, unused: FloatArray) -> FloatArray:
-        """Subtract the withheld amounts from `unused`, which is the result of the method `unused`, and return
-        the rest.
+        """Return the amounts that are neither used nor held for a job, by resource and node row.
+
+        Pass the result of the method `unused`.
         """
         return self.table().without(unused, (-inf, _NO_JOB, inf, ""))

@@ -65,7 +65,10 @@ class Domains:
         self._trees.clear()
 
     def tree(self, key: TreeKey) -> DomainTree:
-        """Return the current tree of some label keys, or that of the HyperNodes."""
+        """Return the tree of topology domains for the node label keys in `key`.
+
+        For an empty `key`, return the HyperNodes' tree.
+        """
         tree = self._trees.get(key)
         if tree is None:
             nodes, n = self._state.nodes_by_name, self._state.nodes.n

@@ -62,7 +62,10 @@ class Members:
 
 
 def hypernode_tree(hypernodes: Mapping[str, Members], nodes: Mapping[str, Node], n: int) -> tuple[DomainTree, bool]:
-    """Return the tree of these HyperNodes, and whether they form a proper one: no cycle and no second parent."""
+    """Return the tree of these HyperNodes, and whether they are free of cycles and of HyperNodes with two parents.
+
+    `n` is the number of rows in the node table.
+    """
     names = sorted(hypernodes)
     flaws = [f"HyperNode {name}: {flaw}" for name in names for flaw in hypernodes[name].flaws]
     parents: dict[str, str] = {}

@@ -13,7 +13,7 @@ def label_tree(levels: tuple[str, ...], nodes: Collection[Node], n: int) -> Doma
     """Build the tree of domains from node labels. `levels` has the label keys, from the widest level to the narrowest.
 
     The narrowest level is tier 1. The levels nest, so equal rack names in two blocks are two racks. A node that lacks a
-    label skips that level.
+    label skips that level. `n` is the number of rows in the node table.
     """
     by_path: dict[str, Domain] = {}
     by_values: dict[tuple[str | None, ...], list[int]] = {}

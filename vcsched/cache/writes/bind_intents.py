@@ -1,12 +1,12 @@
 """Bind intents: how schedulers with NodeShards keep each other from overfilling a node.
 
-Before a pod is bound, its uid is added to an annotation of the node. This entry is the *intent*. The write includes the
-node's resourceVersion. It fails if another scheduler has added intents since we chose the node, and the gang is then
-placed again.
+Before a pod is bound, its uid is added to an annotation of the node. This entry is the *intent*. The write is
+conditional on the node's resourceVersion. It fails if another scheduler has added intents since we chose the node, and
+the gang is then placed again.
 
-A scheduler skips a node until it has seen the binds for all intents of other schedulers there. So every placement takes
-all earlier ones into account, however far a watch lags behind. The scheduler that owns a node writes intents too, so
-that a scheduler which borrows the node knows of the owner's binds. Intents expire by the wall clock, in case their
+A scheduler skips a node that has intents of other schedulers, until its watch shows all those pods as bound. So every
+placement takes all earlier ones into account, however far a watch lags behind. A scheduler writes intents even for the
+nodes of its own shard, because other schedulers may borrow these nodes. Intents expire by the wall clock, in case their
 writer has crashed.
 """
 
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 LASTS_S: Final = 120.0
-"""The lifetime of a bind intent: twice the time for which the I/O side retries a bind."""
+"""The lifetime of a bind intent: twice the time for which the I/O process retries a bind."""
 
 _TIDY_S: Final = 1.0
 
@@ -43,7 +43,7 @@ def _decoded(text: str) -> Intents:
 
 
 class _Held:
-    """A bind that waits until the intents of its whole gang are written.
+    """A bind that waits until every pod of its gang is announced in the bind intents annotation of the pod's node.
 
     `known` has the pod uids that other schedulers had announced on the node when this pod was placed.
     """
@@ -58,11 +58,14 @@ class _Held:
 
 
 class BindIntents:
-    """Delays each bind until an intent in the node's annotation has announced the bind to other schedulers.
+    """Announces each bind to other schedulers in an annotation of the node, and delays the bind until that is written.
+
+    An entry in the annotation is called an *intent*.
 
     - `release(task, node, message)`: the callback that lets a bind proceed.
     - `refuse(task, message, wrote)`: the callback that cancels a bind.
-    - `contended`: by node, the intents of other schedulers whose binds have not been seen yet, each with its expiry.
+    - `contended`: by node name and pod uid, the expiry times of other schedulers' intents whose binds have not been
+      seen yet.
     """
 
     def __init__(
@@ -93,17 +96,20 @@ class BindIntents:
         self._tidied_at = 0.0
 
     def hold(self, task: Task, node: Node, message: Bind) -> None:
-        """Keep a bind until `advance` has written its intent."""
+        """Delay a bind until `advance` has announced it in the node's annotation."""
         held = _Held(task, node, message, self._of_others(self._text(node)))
         self._gangs.setdefault(message.gang, []).append(held)
         self._unsent.setdefault(node.name, []).append(held)
 
     def withdraw(self, uid: str, node: str) -> None:
-        """Remove the intent of a pod that will not be bound, so that others need not wait for its expiry."""
+        """Remove the announcement of a bind that will not happen, so that other schedulers can use the node."""
         self._withdrawn.setdefault(node, set()).add(uid)
 
     def advance(self) -> None:
-        """Follow the intents of others, and write ours. At most one write for each node is under way."""
+        """Read the binds that other schedulers have announced on nodes, and announce ours.
+
+        At most one write is in flight for each node.
+        """
         now = self._clock()
         self._follow(now)
         names = list(self._unsent)

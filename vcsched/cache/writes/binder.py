@@ -1,12 +1,12 @@
 """The binder: turns committed placements into Bind messages, and their results into task statuses.
 
-If a pod or its gang still lacks volumes or devices, the message waits (`held_binds`). A bound task has the assumed
-status Binding until the watch shows the pod on its node.
+If a pod or its gang still lacks volumes or devices, the message waits (`held_binds`). The task has the status Binding
+until the watch shows the pod on its node.
 
 If a bind fails for good, the task gets the status that its pod shows, usually Pending. The reason is written on the pod
 (spec 02 §14). Other pods of the gang may be bound already, and their resources are useless until the gang is complete.
-So the gang is marked as partially bound, and is completed before other jobs start. The same applies to gangs that an
-earlier scheduler left partially bound.
+So the gang is marked as partially bound, and is completed before other jobs start. Gangs that are found partially bound
+after a restart are completed first too.
 """
 
 import logging
@@ -83,7 +83,10 @@ class Binder:
         self.intents: BindIntents | None = None
 
     def use_intents(self, shard: str, clock: Callable[[], float]) -> None:
-        """From now on, announce every bind on its node before it is sent."""
+        """From now on, announce every bind in an annotation of its node before it is sent.
+
+        This keeps other schedulers from overfilling the node. `shard` is the name of this scheduler's NodeShard.
+        """
         self.intents = BindIntents(
             shard,
             self._outbox,
@@ -95,10 +98,10 @@ class Binder:
         )
 
     def bind(self, task: Task, node: Node, annotations: dict[str, str] | None = None) -> None:
-        """Make an Allocated task Binding and send its bind.
+        """Change a task's status from Allocated to Binding, and queue its bind.
 
-        The binds of a gang are sent together while the session is still running. If the first one fails, the I/O side
-        can hold the others back.
+        Queued binds may be sent while the session is still running, but those of one gang are always sent together. If
+        a gang's first bind fails, the I/O process can thus hold back the gang's other binds.
         """
         if task.job_key != self._gang:
             self._gang = task.job_key
@@ -140,7 +143,7 @@ class Binder:
             self._outbox.send(message)
 
     def _not_announced(self, task: Task, message: Bind, wrote: Wrote) -> None:
-        """Cancel a bind whose intent could not be written.
+        """Cancel a bind that could not be announced to other schedulers in its node's annotation.
 
         A conflict with another scheduler is not reported as a failure.
         """
@@ -183,7 +186,10 @@ class Binder:
         self._tell(task, why, f"failed to bind to node {node}: {wrote.reason}", is_first=is_first)
 
     def _pre_bind_failed(self, task: Task, failure: PreBindFailure | None) -> None:
-        """Make a pod pending again after its held bind was cancelled, and report the `failure`, if there is one."""
+        """Make a pod pending again after its bind was cancelled while it waited for volumes or devices.
+
+        `failure` is reported on the pod and its job. It is None if only other pods of the gang have failed.
+        """
         if task.status != BINDING:
             return
         self.failed += 1
@@ -209,7 +215,9 @@ class Binder:
     def _tell(self, task: Task, why: Why, text: str, *, is_first: bool) -> None:
         """After a failed bind, delay the job's next attempt, and report the reason on the job and the pod.
 
-        `text` is the reason in Volcano's wording.
+        `why` is the job's reason, and `text` the pod's, in Volcano's wording. `is_first` means that this bind is the
+        original failure, and was not just cancelled with its gang. Only then does `why` replace a reason that the job
+        already has.
         """
         job = task.job
         if job is not None:
@@ -219,7 +227,10 @@ class Binder:
         self._status_writer.mark(task, REASON_SCHEDULER_ERROR, text, obstacle=why.obstacle)
 
     def _back_off(self, job: Job) -> None:
-        """Delay the next attempt after a refused bind: none after the first, then 2, 4, … seconds, at most a minute."""
+        """Delay a job's next attempt after a refused bind.
+
+        The first refusal causes no delay. Further ones cause 2, 4, … seconds, and at most a minute.
+        """
         now = self._steady()
         if not job.pause.lasts(now):  # the first refused bind since the last attempt
             job.bind_failures += 1

@@ -1,4 +1,4 @@
-"""ConfigMaps in which plugins keep their state. No session waits: results arrive between sessions."""
+"""Reads and writes the ConfigMaps in which plugins keep their state. Results arrive by callback, between sessions."""
 
 from collections.abc import Callable
 from typing import TYPE_CHECKING
@@ -24,7 +24,11 @@ class ConfigMaps:
         self._cluster_state = cluster_state
 
     def read(self, namespace: str, name: str, done: Done) -> None:
-        """Read a ConfigMap. Its arrival counts as a change, so that jobs which wait for it are retried."""
+        """Start reading a ConfigMap; `done` is called with the result.
+
+        The reply counts as a change of the cluster state, so that jobs which a plugin held back meanwhile are tried
+        again.
+        """
         self._outbox.send(ReadConfigMap(self._outbox.number(self._read, done), namespace, name))
 
     def write(self, namespace: str, name: str, labels: dict[str, str], data: dict[str, str], done: Done) -> None:

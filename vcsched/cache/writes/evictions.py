@@ -48,7 +48,7 @@ class Evicted:
 
 
 class Refusal(NamedTuple):
-    """A pod whose eviction the API server refuses."""
+    """The record of a pod whose eviction the API server has refused, with the pause before the next attempt."""
 
     pod: str
     pause: Pause  # its cause is the API server's answer
@@ -81,7 +81,7 @@ class EvictionLedger:
         self._won: dict[str, dict[str, Pause]] = OrderedDict()
 
     def end(self, entry: Evicted, outcome: str) -> None:
-        """Record the answer of the API server."""
+        """Record the API server's answer to an eviction. `outcome` is `DELETED`, or why the eviction was refused."""
         entry.outcome = outcome
         self._ended.append(entry)
 
@@ -93,7 +93,10 @@ class EvictionLedger:
     # ------------------------------------------------------------------ refusals
 
     def refused(self, task: Task, reason: str, now: float, was_ready: PodCondition | None = None) -> Refusal:
-        """Record a refused eviction."""
+        """Record that a pod's eviction was refused, and start or lengthen the pause before the next attempt.
+
+        `was_ready` is the pod's Ready condition from before the first attempt.
+        """
         known = self.refusals.pop(task.uid, None)
         pause = _AFTER_REFUSAL.after(NO_PAUSE if known is None else known.pause, reason, now)
         refusal = self.refusals[task.uid] = Refusal(task.key, pause, was_ready)
@@ -114,9 +117,9 @@ class EvictionLedger:
     def won(self, winner: Job, loser: Job | None, queue: str, now: float) -> None:
         """Record that the job `winner` reclaimed resources from the job `loser`, which is in `queue`.
 
-        For a while, `queue` may then not reclaim from `winner`. Any queue that was barred from reclaiming from `loser`
-        is barred from `winner` too. The pause doubles if the winner's queue has just taken back resources that it lost
-        earlier.
+        For a while, `queue` may then not reclaim from `winner`, so that resources do not go back and forth. Any queue
+        that was barred from reclaiming from `loser` is barred from `winner` too. The pause doubles if `loser` had
+        itself reclaimed from the winner's queue.
         """
         before = self._won.get(_origin(loser), {}) if loser is not None else {}
         pause = _TRUCE.after(

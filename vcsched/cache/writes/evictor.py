@@ -1,13 +1,13 @@
 """The evictor: turns committed evictions into Evict messages (spec 02 §15).
 
 The pod gets conditions and an event, and is deleted by its UID. Afterwards the pod's PodGroup, or else its owner, gets
-an event too. The task has the assumed status Releasing until the watch shows the deletion.
+an event too. The task has the status Releasing from the start, before the watch shows the deletion.
 
 If the eviction fails for good, the task gets the status that its pod shows, and the conditions are removed. The
 eviction is not tried again for a while (see `evictions`).
 
-All evictions and force deletions of the scheduler go through this class, which sends none while evictions are paused
-(`model.eviction_pause`). So a feature that ends pods must commit a statement, or call `force_delete`.
+An administrator can pause evictions (`model.eviction_pause`). For that to work, all evictions and force deletions must
+go through `Evictor`. A feature that ends pods must therefore commit a statement, or call `force_delete`.
 """
 
 import logging
@@ -58,8 +58,12 @@ _FOR_ITS_GANG = "releasing the nodes of a gang that is below its minimum"
 
 
 class Evictor:
-    """Sends evictions; `sent` and `failed` count them since start, `ledger` remembers them. `pause` is a sentence
-    while evictions are paused, and otherwise empty."""
+    """Sends evictions and force deletions.
+
+    - `sent`, `failed`: how many were sent, and how many evictions were refused, since the scheduler started.
+    - `ledger`: the records of recent and of refused evictions.
+    - `pause`: the message for users while evictions are paused, and otherwise "".
+    """
 
     def __init__(
         self,
@@ -96,7 +100,10 @@ class Evictor:
             self.pause = pause
 
     def force_delete(self, message: Evict, when_done: Callable[[Wrote], None]) -> None:
-        """Number and send the force deletion of a pod, unless evictions are paused."""
+        """Send the force deletion of a pod, and call `when_done` with the result.
+
+        Do nothing while evictions are paused.
+        """
         if not self.pause:
             message.no = self._outbox.number(lambda _, wrote: when_done(wrote), None)
             self._outbox.send(message)
@@ -152,7 +159,10 @@ class Evictor:
         log.log(_V3, "evicting pod %s of queue %s: %s%s", task.key, entry.queue, reason, whom)
 
     def unaccepted_victims(self) -> list[Task]:
-        """Return the victims whose deletion neither an answer of the API server nor the watch has shown yet."""
+        """Return the pods whose eviction is still unconfirmed.
+
+        The API server has not answered, and the watch shows no deletion.
+        """
         tasks = self._cluster_state.tasks
         self.unanswered = {no: task for no, task in self.unanswered.items() if task.write == no and task.uid in tasks}
         return list(self.unanswered.values())
@@ -248,9 +258,10 @@ def _for_whom(task: Task, winner: Job | None) -> str:
 
 
 def _uid_of(winner: Job | None) -> str:
-    """Return a uid by which the history finds the preemptor.
+    """Return a uid that identifies `winner`, the job for which a pod is evicted; "" if there is no such job.
 
-    Unlike a name, it reveals nothing to the victim's owner.
+    The uid is written on the victim, and the history service finds the job by it. A name would reveal another tenant's
+    job to the victim's owner.
     """
     if winner is None:
         return ""

@@ -1,4 +1,4 @@
-"""Removes queue allocation gates from pods, a limited number at a time (spec 02 §16.6)."""
+"""Removes the queue allocation gate, a scheduling gate, from pods. Only a few patches run at a time (spec 02 §16.6)."""
 
 from collections import deque
 from collections.abc import Callable

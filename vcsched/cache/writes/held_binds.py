@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 class HeldBind:
-    """The bind of one pod, and since when it waits."""
+    """A pod's bind that waits for volumes or devices. `since` is the steady time at which the wait began."""
 
     __slots__ = ("is_nominated", "message", "node", "node_obj", "since", "task")
 
@@ -39,7 +39,9 @@ class HeldBind:
 
 
 class HeldBinds:
-    """Holds the binds of a gang until the pre-bind steps, such as volume provisioning, are done for its minimum.
+    """Delays the binds of a gang until work such as volume provisioning is done for enough pods to reach its minimum.
+
+    Each kind of work is a `PreBindStep`.
 
     - `failed(task, failure)`: the callback that cancels a bind. `failure` is None if only other pods of the gang
       failed.
@@ -87,7 +89,7 @@ class HeldBinds:
         return max([step.timeout_s() for step in self.steps], default=0.0)
 
     def longest_wait_s(self, task: Task) -> float:
-        """Return for how long slow steps may hold a pod's bind."""
+        """Return for how many seconds at most a pod's bind may wait for pre-bind steps, such as volume provisioning."""
         return max([step.timeout_s() for step in self.steps if step.takes(task)], default=0.0)
 
     def jobs(self) -> Iterable[str]:
@@ -104,7 +106,7 @@ class HeldBinds:
         return next(iter(held.values())).since + self.timeout_s if held else None
 
     def told(self, job: str) -> str:
-        """Return what the held binds of a job wait for, or ""."""
+        """Return a message for users about what a job's held binds wait for, or "". `job` is the job's key."""
         held = list(self._held.get(job, {}).values())
         for step in self.steps:
             if waiting := [(each, what) for each in held if (what := step.awaited(each.task))]:
@@ -114,14 +116,14 @@ class HeldBinds:
         return ""
 
     def hold(self, task: Task, node: Node, message: Bind) -> None:
-        """Hold a pod's bind, and begin all steps for it."""
+        """Delay a pod's bind, and begin all pre-bind steps for the pod."""
         self._held.setdefault(task.job_key, {})[task.uid] = HeldBind(task, node, message, self._steady())
         self._moved.add(task.job_key)
         for step in self.steps:
             step.begin(task, node)
 
     def moved(self, task: Task) -> None:
-        """Note that a pre-bind step may have a new state for this pod."""
+        """Note that a pre-bind step may have finished or failed for this pod, so that `advance` checks it."""
         if task.job_key in self._held:
             self._moved.add(task.job_key)
 
@@ -159,7 +161,7 @@ class HeldBinds:
     # ------------------------------------------------------------------ progress
 
     def advance(self) -> None:
-        """Send the binds whose steps are done, and take back those that have failed."""
+        """Send the held binds whose pre-bind steps are done, and cancel those that have failed or timed out."""
         for step in self.steps:
             self._moved.update(step.advance())
         if not self._held:
@@ -178,7 +180,11 @@ class HeldBinds:
                 self._advance_or_fail(list(self._held[key].values()), overdue)
 
     def _advance_or_fail(self, gang: list[HeldBind], overdue: float) -> None:
-        """Advance a gang's held binds. On an error, cancel those still held, so that the stopped job keeps no nodes."""
+        """Send or cancel a gang's held binds, as their pre-bind steps require.
+
+        Binds held since before `overdue` time out. If that raises an exception, the job is stopped. Its remaining binds
+        are then cancelled, so that it keeps no nodes.
+        """
         faults, first = self._cluster_state.object_faults, gang[0].task
         with faults.isolate_pod(first):
             self._advance(gang, overdue)

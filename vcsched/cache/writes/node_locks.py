@@ -1,11 +1,11 @@
 """Node locks: the pods with shared devices are bound to a node one after another (spec 07 §6.6).
 
 A device plugin cannot tell which pod the kubelet is asking about. So only one pod per node may be waiting for the
-device plugin. A bind ensures this in one of two ways:
+device plugin. This module ensures that in one of two ways:
 
-- It sets a lock annotation on the node. The device plugin removes the lock when it has served the pod. This module
-  removes the lock if the bind fails, or if the pod is admitted or gone.
-- It waits until the kubelet has admitted the earlier pods.
+- It sets a lock annotation on the node before the bind. The device plugin removes the lock when it has served the pod.
+  This module removes the lock if the bind fails, or if the pod is admitted or gone.
+- It delays the bind until the kubelet has admitted the node's earlier pods.
 
 Both happen between sessions, when the gang's nodes and cards are final.
 """
@@ -34,8 +34,9 @@ ADMISSION_S: Final = 60.0
 
 
 class LockedBind:
-    """A bind that needs node locks. `keys` has the locks that it still needs, and `taken` the values of the locks it
-    holds.
+    """The bind of a pod with shared devices, which must wait for its node's lock annotations or for earlier pods there.
+
+    `keys` has the lock annotations that it still needs. `taken` maps those that it holds to their values.
     """
 
     def __init__(self, task: Task, node: Node, message: Bind, keys: list[str], awaits_admissions: bool) -> None:
@@ -53,10 +54,9 @@ class LockedBind:
 
 
 class NodeLocks:
-    """Sends the binds of pods with shared devices one at a time per node, taking the node's locks first.
+    """Sends the binds of pods with shared devices one at a time per node, after setting the node's lock annotations.
 
-    It is the last step before such a bind is sent. The callback `failed` cancels a bind, given the result of the lock's
-    write.
+    The callback `failed(task, wrote)` cancels a bind. `wrote` says why the lock could not be taken.
     """
 
     def __init__(

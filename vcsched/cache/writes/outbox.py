@@ -1,4 +1,4 @@
-"""The outbox: numbered messages to the I/O side, and the functions that get their results."""
+"""The outbox, which queues writes for the I/O process and passes each write's result to a callback."""
 
 from collections.abc import Callable
 from typing import Any
@@ -10,7 +10,7 @@ _MANY = 64  # messages that are handed over while a session is running
 
 
 class Outbox:
-    """Gathers messages; `flush` hands them over."""
+    """Collects the messages for the I/O process until `flush` sends them, and passes results to callbacks."""
 
     def __init__(self, link: Link) -> None:
         self._link = link
@@ -25,25 +25,25 @@ class Outbox:
         return self._last_no
 
     def send(self, message: Outbound) -> None:
-        """Put a message into the outbox; `flush` hands it to the I/O side."""
+        """Queue a message; `flush` sends it to the I/O process."""
         self._messages.append(message)
 
     def flush(self) -> None:
-        """Hand over all messages."""
+        """Send all queued messages to the I/O process."""
         if self._messages:
             messages, self._messages = self._messages, []
             self._link.send(messages)
             shrink(self._waiting)
 
     def flush_if_many(self) -> None:
-        """Hand over the messages in the middle of a session, if there are many."""
+        """Send the queued messages if there are many, so that writes begin while the session still runs."""
         if len(self._messages) >= _MANY:
             self.flush()
 
     def about(self, number: int) -> object:
-        """Return the `about` that was registered with a write number; None for an unknown number.
+        """Return the subject of a write, such as a task or job: the `about` argument of the method `number`.
 
-        If `about` is a tuple, return its first item.
+        If that argument is a tuple, return its first item. Return None for an unknown write number.
         """
         about = self._waiting[number][1] if number in self._waiting else None
         return about[0] if isinstance(about, tuple) else about
@@ -56,7 +56,7 @@ class Outbox:
             when_done(about, message)
 
     def abandon(self, number: int) -> None:
-        """Forget a number whose message will never be sent."""
+        """Forget the callback of a write that will never be sent. `number` is the write's number."""
         self._waiting.pop(number, None)
 
     def detach(self, link: Link) -> None:
@@ -66,5 +66,5 @@ class Outbox:
 
     @property
     def in_flight(self) -> int:
-        """Writes whose result is not known yet."""
+        """The number of writes whose result is not known yet."""
         return len(self._waiting)

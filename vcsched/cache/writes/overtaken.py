@@ -58,7 +58,7 @@ class OvertakenJobs:
                 self._pause(job, node, steady)
 
     def pause_of(self, job: Job, steady: float) -> Pause | None:
-        """Return a job's pause while it lasts."""
+        """Return the pause during which no pods are evicted for a job, or None. `steady` is the current steady time."""
         pause = self._pauses.get((job.key, job.uid)) if self._pauses else None
         return pause if pause is not None and pause.lasts(steady) else None
 

@@ -1,8 +1,9 @@
 """Staggers the eviction of a whole vcjob: one pod is evicted first, and the others a little later.
 
-A policy may restart a vcjob when one of its pods is gone: the controller ends the other pods, deletes the PodGroup, and
-creates a new one after the last pod. If all pods go at once, the controller still sees the old PodGroup and creates
-none, so the job stays in Restarting for ever (spec 09 §3). The delay lets the controller see the first pod go.
+A vcjob's `policies` may restart it when one of its pods is gone. Its controller then ends the other pods and deletes
+the PodGroup. It creates a new PodGroup when the last pod is gone. If all pods go at once, the controller still sees the
+old PodGroup at that moment and creates none, so the job stays in Restarting for ever (spec 09 §3). The delay lets the
+controller react to the first pod before the others go.
 """
 
 from collections.abc import Callable

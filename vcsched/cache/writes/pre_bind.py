@@ -12,7 +12,12 @@ if TYPE_CHECKING:
 DONE: Final = ""
 WRITING: Final = "writing"
 NOT_YET: Final = "not yet"
-"""The states of a step for one pod, besides an error text: done, waiting for a write of ours, waiting for others."""
+"""The states of a pre-bind step for one pod. Any other text is an error message.
+
+- `DONE`: the pod can be bound.
+- `WRITING`: one of the scheduler's own writes is in flight.
+- `NOT_YET`: another controller, such as a provisioner, has to act.
+"""
 TIMED_OUT: Final = "timed out waiting for the condition"
 
 
@@ -42,7 +47,10 @@ class PreBindStep:
     """What the pods wait for, as a plural noun in messages."""
 
     def timeout_s(self) -> float:
-        """Return how long the step may wait for other controllers. A bind gets the longest time of all steps."""
+        """Return for how many seconds the step may wait for other controllers.
+
+        A bind times out after the longest such time among all steps.
+        """
         return 0.0
 
     def takes(self, task: Task) -> bool:
@@ -58,7 +66,10 @@ class PreBindStep:
         raise NotImplementedError
 
     def state(self, task: Task, node: Node) -> str:
-        """Return DONE, WRITING, NOT_YET, or why the pod cannot be bound."""
+        """Return how far the step is for a pod: `DONE`, `WRITING`, `NOT_YET`, or why the pod cannot be bound.
+
+        `WRITING` means that a write of the scheduler is in flight, and `NOT_YET` that another controller has to act.
+        """
         raise NotImplementedError
 
     def awaited(self, task: Task) -> str:
@@ -66,9 +77,15 @@ class PreBindStep:
         raise NotImplementedError
 
     def failure(self, error: str) -> PreBindFailure:
-        """Return the failure for an error text from `state`, or for `TIMED_OUT`."""
+        """Return the `PreBindFailure` with which a bind is cancelled.
+
+        `error` is a message from `state`, or `TIMED_OUT`.
+        """
         return PreBindFailure(self.subject, error)
 
     def end(self, task: Task, *, has_failed: bool) -> None:
-        """Forget a pod: its bind is sent, or it is gone, or its bind is taken back."""
+        """Forget a pod, because its bind was sent or cancelled, or the pod is gone.
+
+        `has_failed` is true if the cause of the cancellation lies with this pod, and not with another pod of its gang.
+        """
         raise NotImplementedError

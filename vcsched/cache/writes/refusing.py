@@ -19,7 +19,10 @@ def is_refusal(status: int) -> bool:
 
 
 def _longer(last: Pause, now: float) -> Pause:
-    """Return the pause after one more refusal. Refusals of one attempt count once."""
+    """Return the pause that follows the pause `last` after one more refused bind.
+
+    While `last` is still running it is returned unchanged, so that a gang's many refused binds count once.
+    """
     return last if last.lasts(now) else BackOff(FIRST_S, MOST_S).after(last, "binds to it are refused", now)
 
 
@@ -31,7 +34,10 @@ class _Node:
 
 
 class RefusingNodes:
-    """Tracks, by node name, the jobs whose binds were refused there. The object is falsy while there are none."""
+    """Tracks the nodes to which the API server has refused binds, so that jobs skip them for a while.
+
+    The object is falsy while there are no such nodes.
+    """
 
     def __init__(self) -> None:
         self._nodes: dict[str, _Node] = {}

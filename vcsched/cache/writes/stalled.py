@@ -1,7 +1,7 @@
 """Pauses jobs whose volumes were not provisioned in time, so that these jobs do not hold nodes again and again.
 
 The claims keep their selected node, so the provisioner can still answer. The pause ends when the provisioner answers,
-by binding the claims or by removing the selected node. The pause also ends when the job gets other pods.
+by binding the claims or by removing the selected node. The pause also ends when the job gets new pods.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -38,13 +38,16 @@ class StalledJobs:
         self._jobs: dict[Job, _Stall] = {}
 
     def add(self, job: Job, task: Task, is_stalled: Callable[[Task], bool], now: float, timeout_s: float) -> None:
-        """Pause a job because the volumes of one of its pods have timed out."""
+        """Pause a job because the volumes of its pod `task` were not provisioned within `timeout_s` seconds.
+
+        `is_stalled(task)` says later whether the pod still waits for the provisioner.
+        """
         self._jobs.setdefault(job, _Stall(len(job.tasks), is_stalled)).tasks.append(task)
         until = now + PAUSE_TIMEOUTS * timeout_s
         job.pause = Pause("its volumes did not come in time", max(job.pause.until, until))
 
     def advance(self, now: float) -> None:
-        """End the pauses whose cause is gone."""
+        """End the pause of each job whose provisioner has answered, or that has got new pods."""
         for job, stall in list(self._jobs.items()):
             with self._cluster_state.object_faults.isolate(job):
                 if not job.pause.lasts(now) or self._cluster_state.jobs.get(job.key) is not job:

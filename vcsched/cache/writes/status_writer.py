@@ -46,7 +46,7 @@ if TYPE_CHECKING:
 
 
 def joined(text: str, sentence: str) -> str:
-    """Return Volcano's text followed by our sentence."""
+    """Return the message of a condition or event: Volcano's wording `text`, then vcsched's own `sentence`, if any."""
     return printable(f"{text}{DASH}{sentence}" if sentence else text)
 
 
@@ -60,7 +60,11 @@ def _said_by(task: Task) -> WrittenCondition:
 
 
 class StatusWriter:
-    """Sends status writes. A write in flight counts as written: only what differs from it is sent after it."""
+    """Sends the statuses of pods, PodGroups and queues to the API server.
+
+    A new status is compared with the last one sent, even if that write is still in flight, so the same status is not
+    sent twice.
+    """
 
     def __init__(self, outbox: Outbox, cluster_state: ClusterState, accounting: Accounting) -> None:
         self._outbox = outbox
@@ -78,16 +82,15 @@ class StatusWriter:
         obstacle: str = "",
         event: str = "",
     ) -> bool:
-        """Write on a pod why it is pending, as the condition PodScheduled=False and an event. Return whether this is
-        news.
+        """Write on a pod why it is pending, as the condition PodScheduled=False and an event.
+
+        Return False if nothing was written, because the pod already has this reason.
 
         - `text`, `sentence`: Volcano's text and our own sentence, which together form the message.
         - `event`: a longer text that replaces `sentence` in the event, if given.
         - `nominated`: the nominated node. "" leaves an existing nomination in place.
-        - `obstacle`: a key that identifies the cause.
-
-        Nothing is written unless `reason`, `obstacle` or the nominated node has changed. If `obstacle` is empty, a
-        changed message is written too.
+        - `obstacle`: a key that identifies the cause. If it is given, a changed message alone causes no write:
+          `reason`, `obstacle` or the nominated node must have changed.
         """
         said = task.marked or _said_by(task)
         stands = said.reason == reason and (not nominated or nominated == said.nominated)
@@ -117,7 +120,7 @@ class StatusWriter:
         return True
 
     def nominate(self, task: Task, node: str) -> None:
-        """Write the node for which a pod waits. The pod's conditions stay as they are."""
+        """Write a pod's `status.nominatedNodeName`. The pod's conditions stay as they are."""
         said = task.marked or _said_by(task)
         task.marked = WrittenCondition(said.reason, said.text, said.obstacle, node)
         self._clearing.discard(task.uid)
@@ -151,7 +154,7 @@ class StatusWriter:
                 self._accounting.touch(task.job)
 
     def charged_queue(self, task: Task) -> None:
-        """Write on a pod which queue it counts against, if that is new."""
+        """Write the pod condition that names the queue which the pod counts against, unless the pod already has it."""
         said = podflags.charged_queue(task.pod) if task.queue_sent is None else task.queue_sent
         if said != task.queue_name:
             task.queue_sent = task.queue_name
@@ -164,20 +167,21 @@ class StatusWriter:
     def _charge_written(self, task: Task, wrote: Wrote) -> None:
         """Handle the result of writing the pod condition that names the pod's queue.
 
-        From now on, the wanted queue is compared with the condition that the pod shows. So the condition is restored if
-        a node agent replaces the pod's whole status. After a transient failure, the next session sends the condition
-        again.
+        After a transient failure, the next session sends the condition again. After a permanent failure it is not
+        retried.
         """
+        # Without `queue_sent`, `charged_queue` looks at the pod itself again. It thus restores the condition if a node
+        # agent replaces the pod's whole status.
         if wrote.status not in (403, 404, 422):
             task.queue_sent = None
             if not wrote.ok and task.job is not None and self._cluster_state.tasks.get(task.uid) is task:
                 self._accounting.touch(task.job)
 
     def job_status(self, job: Job, status: scheduling.PodGroupStatus, said: tuple[PodGroupCondition, ...]) -> None:
-        """Write the whole status of a PodGroup. `said` has the conditions that we have set and the PodGroup does not
-        show yet.
+        """Write the whole status of a PodGroup.
 
-        A newer status replaces an unsent one. So each job has at most one status waiting while binds are being sent.
+        `said` has the conditions that we have set and the PodGroup does not show yet. The I/O process sends binds
+        first, and a newer status replaces one that it has not sent yet. So at most one status per job waits there.
         """
         assert job.obj is not None
         annotations = None
@@ -260,7 +264,11 @@ class StatusWriter:
             self._outbox.send(QueueStatus(no=number, name=name, allocated=allocated))
 
     def _queue_written(self, about: tuple[Queue, QueueObject, dict[str, str]], wrote: Wrote) -> None:
-        """Handle the result of a queue status write. Compare the status again if it failed or was overwritten."""
+        """Handle the result of a queue status write.
+
+        If the write failed or was overwritten, the queue is marked as changed, so that the next session checks its
+        status again.
+        """
         queue, before, allocated = about
         if queue.status_sent is allocated:
             queue.status_sent = None

@@ -1,7 +1,8 @@
-"""The table of blocked jobs, by retry condition. A session checks each condition instead of each pending job.
+"""The table of blocked jobs, indexed by retry condition.
 
-Jobs with the same need share a condition. When it is met they are tried in order, until placements have used up what
-was freed. `model.waiting.blocked` defines conditions and hints.
+A session checks each condition once, instead of trying each pending job. Jobs that wait for the same thing, such as a
+node with 8 free GPUs, share a condition. When it is met, they are tried in order until placements make it unmet again.
+`model.waiting.blocked` defines conditions and hints.
 """
 
 import math
@@ -26,7 +27,8 @@ MANY_CONDITIONS = 32
 class Lines:
     """The jobs that are blocked on one retry condition, grouped by queue.
 
-    `of` maps each queue to its ordered line of jobs, and `rows` is the bit set of those queues' rows.
+    `of` maps each queue to a `Line`, which keeps the queue's blocked jobs in job order. `rows` has one bit set for the
+    table row of each of these queues.
     """
 
     def __init__(self) -> None:
@@ -50,13 +52,11 @@ class Lines:
 
 
 class RetryCandidates:
-    """The jobs that an action should try. `untried` are the jobs that are not blocked. `met` maps each met retry
-    condition to its blocked jobs; there can be thousands, so they are read queue by queue. `partial_gangs` are the
-    partially bound gangs among the blocked candidates.
+    """The jobs that an action should try in this session.
 
-    - `untried`: the jobs that are not blocked.
-    - `met`: the blocked jobs of each retry condition that is met. There can be thousands, so they are read queue by
-      queue.
+    - `untried`: the pending jobs that are not blocked.
+    - `met`: the blocked jobs of each retry condition that is met. There can be thousands, so read them queue by queue
+      with `refused`.
     - `partial_gangs`: the partially bound gangs among these blocked jobs.
     """
 
@@ -81,7 +81,10 @@ class RetryCandidates:
         return Queues(parts, rows)
 
     def refused(self, queue: Queue) -> list[tuple[RetryCondition, Line[Job]]]:
-        """Return a queue's lines of blocked jobs whose condition is still met. A job can be in several lines."""
+        """Return (retry condition, the queue's jobs that are blocked on it) for each condition that is still met.
+
+        A job with several conditions can appear more than once.
+        """
         own = self._of_one.get(queue)
         return [
             (condition, line)
@@ -99,11 +102,11 @@ class RetryCandidates:
 
 
 class BlockedJobs:
-    """Cache of refusals across the sessions of one scheduler. Key: the job. Value: the action that refused it, and its
-    retry conditions.
+    """Remembers refused jobs across sessions, so that a job is not tried again until something relevant has changed.
 
-    An action skips the job while none of the conditions is met. An entry is dropped when its job changes, and all are
-    dropped when the configuration or `ClusterState.global_version` changes. Pending jobs without an entry are in
+    For each blocked job it stores the action that refused the job, and the job's retry conditions. That action skips
+    the job while none of the conditions is met. An entry is dropped when its job changes. All entries are dropped when
+    the configuration or `ClusterState.global_version` changes. Pending jobs without an entry are in
     `ClusterState.untried`.
     """
 
@@ -150,7 +153,10 @@ class BlockedJobs:
         return RetryCandidates(list(self._cluster_state.untried), partial_gangs, met)
 
     def block(self, job: Job, action: str, conditions: list[RetryCondition], *, may_be_bad_luck: bool = False) -> None:
-        """Make an action skip a job until one of the conditions is met. Replaces an earlier entry of the job."""
+        """Make an action skip a job until one of the `conditions` is met. This replaces an earlier entry of the job.
+
+        `may_be_bad_luck` means that another choice among equally good nodes might have let the job start.
+        """
         self.lift(job)
         queue = job.queue
         assert queue is not None, "only attached jobs are tried"
@@ -167,14 +173,14 @@ class BlockedJobs:
         self._cluster_state.untried.pop(job, None)
 
     def _size_class(self, conditions: list[RetryCondition]) -> list[RetryCondition]:
-        """Return the retry conditions under which to index a blocked job.
+        """Return the retry conditions under which to index a blocked job, given the job's own `conditions`.
 
-        A job that waits only for one node to fit its request is indexed under a *size class*: a rounded-down request
-        that similar jobs share. Any other job keeps its own conditions.
-
-        While some node fits a size class, the jobs of the class are checked one by one. To keep that cheap, a class
-        takes only one job per original condition, and takes no job while a node already fits the class.
+        Each session evaluates every indexed condition, so their number should stay small. A job that waits only for one
+        node to fit its request is therefore indexed under a *size class*: a rounded-down request that similar jobs
+        share. Any other job keeps its own conditions.
         """
+        # While some node fits a size class, the jobs of the class are checked one by one. To keep that cheap, a class
+        # takes only one job per original condition, and takes no job while a node already fits the class.
         if len(conditions) != 1 or (request := conditions[0].request) is None or conditions[0] in self._in_size_class:
             return conditions
         size_class = self.shared(size_class_hint(self._cluster_state, request))
@@ -200,11 +206,14 @@ class BlockedJobs:
         self._cluster_state.untried[job] = None
 
     def lines(self) -> list[tuple[Queue, Line[Job]]]:
-        """Return (queue, line of blocked jobs) for every action and retry condition. This covers all blocked jobs."""
+        """Return all blocked jobs as (queue, jobs) pairs, with one pair for each action, retry condition and queue."""
         return [each for known in self._waiting.values() for lines in known.values() for each in lines.of.items()]
 
     def sorted_by(self, basis: object) -> None:
-        """Record the values that the jobs' sort keys depend on. If `basis` has changed, drop the cached job order."""
+        """Drop the cached order of the blocked jobs if `basis` differs from that of the last call.
+
+        `basis` has what the jobs' sort keys depend on besides the jobs, such as the cluster's total resources.
+        """
         if self._sorted_by not in (None, basis):
             for conditions in self._waiting.values():
                 for lines in conditions.values():
@@ -226,8 +235,11 @@ class BlockedJobs:
     # ------------------------------------------------------------- conditions
 
     def shared(self, hint: RetryHint, times: int = 1) -> RetryCondition:
-        """Return a retry condition that is met when `hint.measure()` reaches `times * hint.needed`. Callers with the
-        same hint name and amount get the same instance."""
+        """Return a retry condition that is met when `hint.measure()` reaches `times * hint.needed`.
+
+        `times` is the number of pods that the job waits to place. Calls with the same hint name and the same threshold
+        get the same instance, so that a session evaluates it once for all their jobs.
+        """
         needed = hint.needed * times
         condition = self._shared.get((hint.name, needed))
         if condition is None:
@@ -239,7 +251,7 @@ class BlockedJobs:
         return self.shared(RetryHint(self._changes, self._cluster_state.changes + 1, "changes"))
 
     def after_change(self, hint: RetryHint) -> RetryHint:
-        """Return a copy of `hint` that measures 0 until the cluster state next changes."""
+        """Return a hint that is met when `hint` is, but not before the cluster state has changed again."""
         changes = self._cluster_state.changes
 
         def measure() -> float:

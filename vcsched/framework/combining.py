@@ -1,4 +1,7 @@
-"""The ways to combine the answers of several plugins; `points` says which point uses which."""
+"""The classes of extension points. Each combines the answers of several plugins in its own way.
+
+The module `points` lists the extension points and their classes.
+"""
 
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass
@@ -13,7 +16,11 @@ if TYPE_CHECKING:
 PERMIT: Final = 1
 ABSTAIN: Final = 0
 REJECT: Final = -1
-"""Votes. One REJECT ends the vote with no; a tier with a PERMIT ends it with yes; otherwise the next tier votes."""
+"""The votes that a plugin can cast at a `Vote` extension point.
+
+Tiers vote in order. A REJECT decides for no. A tier with a PERMIT and no REJECT decides for yes. If all its plugins
+abstain, the next tier votes.
+"""
 
 
 class Named(Protocol):
@@ -40,7 +47,10 @@ class Registered:
 
 
 class Opening(NamedTuple):
-    """The plugin entry of the configuration that is being opened: its name, its tier, and a test of its switches."""
+    """A plugin's entry in `scheduler.conf`: the plugin's name and the index of its tier.
+
+    `is_enabled(switch)` says whether a switch such as `enableJobOrder` is on for the plugin.
+    """
 
     plugin: str
     tier: int
@@ -48,7 +58,7 @@ class Opening(NamedTuple):
 
 
 class CurrentPlugin:
-    """Tells all extension points which plugin entry is being opened, and so is registering functions."""
+    """Holds the plugin whose `open` method is running, so that extension points know who registers a function."""
 
     def __init__(self) -> None:
         self.opening: Opening | None = None
@@ -86,8 +96,11 @@ class Point[F: Callable[..., Any]]:
 
 
 class Explained(Point[Callable[..., bool]]):
-    """A yes-or-no point whose refusals come with an explanation and a retry hint. `bad` is the answer that refuses. A
-    plugin's `why` is called only after its refusal and never during a decision, so it need not be fast."""
+    """Base class of the yes-or-no extension points at which a plugin can explain its refusal and give a retry hint.
+
+    `bad` is the answer that means a refusal: False at `allocatable`, and True at `overused`. The function that explains
+    a refusal is never called during a decision, so it need not be fast.
+    """
 
     bad: ClassVar[bool]
 
@@ -108,14 +121,17 @@ class Explained(Point[Callable[..., bool]]):
         alike: Callable[..., Hashable] | None = None,
         under: Callable[..., Any] | None = None,
     ) -> None:
-        """Register a function, with optional functions that describe its refusals.
+        """Register a plugin's yes-or-no function, with optional functions that describe its refusals.
 
         - `why(*args)`: returns one sentence, with numbers, that explains the refusal, or a whole `Why`.
-        - `hint(*args)`: returns a `RetryHint` that says what must change before the answer can differ, or None if any
-          change may do.
-        - `alike(task)`: returns a key. Tasks with the same shape, queue and key get the same answer.
+        - `hint(*args)`: returns a `RetryHint` that says what must change before the answer can differ. None means that
+          the job is retried after any change.
+        - `alike(task)`: returns a key. Tasks with the same shape, queue and key must get the same answer from
+          `function`.
         - `under(queue, task)`: returns the `Limit`s that refuse the task. A `Limit` says whose pods count, and with
           which resources.
+
+        `why` and `hint` get the same arguments as `function`.
         """
         super().add(plugin, function)
         if why is not None:
@@ -129,14 +145,14 @@ class Explained(Point[Callable[..., bool]]):
 
     @property
     def all_give_hints(self) -> bool:
-        """Whether every registered function gives retry hints. A function without hints may depend on anything."""
+        """Whether every registered function has a `hint` function. If not, any change may end a refusal."""
         return all(entry.function in self._hints for entry in self.registered)
 
     def speaker(self, *args: Any) -> Callable[[], str | Why] | None:
-        """Return a function that explains the refusal of the first plugin that refuses.
+        """Ask the plugins with `args`, and return a function that gives the first refusing plugin's explanation.
 
-        Return None if that plugin gives no explanations. The returned function may be called later, after the attempt
-        has been undone.
+        Return None if no plugin refuses, or if that plugin gives no explanations. The returned function may be called
+        later, after the job's tentative placements have been undone.
         """
         for entry in self.registered:
             if bool(entry.function(*args)) is self.bad:
@@ -178,7 +194,11 @@ class AnyOf(Explained):
 
 
 class Vote[T](Point[Callable[[T], int]]):
-    """An extension point that votes tier by tier: a REJECT means no, else a PERMIT means yes. The default is yes."""
+    """An extension point at which the plugins vote tier by tier.
+
+    The first REJECT decides for no. A tier with a PERMIT and no REJECT decides for yes. If all plugins abstain, the
+    answer is yes.
+    """
 
     def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         super().__init__(turn, *switches)
@@ -198,11 +218,12 @@ class Vote[T](Point[Callable[[T], int]]):
         is_limit: bool = False,
         overrules_shortage: bool = False,
     ) -> None:
-        """Register a function that votes PERMIT, ABSTAIN or REJECT.
+        """Register a function that votes PERMIT, ABSTAIN or REJECT. Set the options that describe the plugin:
 
-        - `unblocks`: the plugin itself unblocks a job when the plugin starts to permit the job.
+        - `unblocks`: when the plugin's vote on a blocked job changes to PERMIT, the plugin itself has the job tried
+          again.
         - `on_shortage`: the plugin rejects for lack of resources that evictions could free.
-        - `is_limit`: no earlier tier may overrule the plugin's rejection.
+        - `is_limit`: the plugin's rejection counts even if an earlier tier has permitted the job.
         - `overrules_shortage`: the plugin's permit counts even if a plugin of any tier rejects for lack of resources.
         """
         super().add(plugin, function)
@@ -217,15 +238,21 @@ class Vote[T](Point[Callable[[T], int]]):
 
     @property
     def may_be_overruled(self) -> bool:
-        """Whether a plugin of an earlier tier could start to permit a rejected job without triggering the job's
-        retry.
+        """Whether a rejected job could become permitted although none of its retry conditions is met.
+
+        The conditions come from the plugin that rejected the job. A plugin of an earlier tier may change its vote to
+        PERMIT and thus overrule that plugin. This goes unnoticed unless the earlier plugin is registered with
+        `unblocks`.
         """
         # A limit that unblocks its own jobs cannot be overruled, so its tier does not count.
         registered = [r for r in self.registered if r.plugin not in self._limits or r.plugin not in self._unblocking]
         return any(each.tier != registered[-1].tier and each.plugin not in self._unblocking for each in registered)
 
     def despite_shortage(self, subject: T) -> bool:
-        """Return whether no plugin rejects the subject, ignoring the plugins registered with `on_shortage`."""
+        """Return whether a job would pass the vote if evictions freed enough resources.
+
+        The votes of the plugins that are registered with `on_shortage` are ignored. No other plugin may reject the job.
+        """
         return not any(
             each.plugin not in self._on_shortage and each.function(subject) < ABSTAIN for each in self.registered
         )
@@ -255,7 +282,10 @@ class Vote[T](Point[Callable[[T], int]]):
 
 
 class TierAll[T](Point[Callable[[T], bool]]):
-    """An extension point that is True if all plugins of its first non-empty tier say so; False without plugins."""
+    """An extension point at which only the first tier with a registered plugin is asked.
+
+    The result is True if all plugins of that tier return True. It is False if no plugin is registered.
+    """
 
     def __call__(self, subject: T) -> bool:
         for entry in self.registered:
@@ -278,7 +308,10 @@ class FirstFailure(Point[Callable[..., Any]]):
 
 
 class FirstLimit(FirstFailure):
-    """An extension point that returns the first exceeded queue capability, or else the first plugin's objection."""
+    """An extension point that returns which limit keeps a job from starting, as a `Why`, or None.
+
+    A queue capability that the job would exceed comes first. Otherwise the first plugin that objects gives the answer.
+    """
 
     def __init__(self, turn: CurrentPlugin) -> None:
         super().__init__(turn)

@@ -27,7 +27,7 @@ COUNTED_EVERY_S = 60.0
 
 
 class Faults:
-    """The log of exceptions since the configuration was loaded."""
+    """Logs and counts the exceptions of plugins and actions since the configuration was loaded."""
 
     def __init__(self, plugins: Iterable[tuple[str, Plugin]] = (), clock: Callable[[], float] = time.monotonic) -> None:
         self._name_of = {_root(type(plugin).__module__): name for name, plugin in plugins}
@@ -38,8 +38,11 @@ class Faults:
         self._said_at: dict[object, float] = {}  # both by plugin, type of error and line of code
 
     def caught(self, error: BaseException, consequence: str, plugin: str = "") -> str:
-        """Log an exception and its consequence, and return a sentence for the affected job. If `plugin` is not given,
-        it is taken from the traceback."""
+        """Log an exception, and return a sentence about it that can serve as the affected job's reason.
+
+        `consequence` says for the log what the scheduler does about the error. If `plugin` is not given, it is taken
+        from the traceback.
+        """
         plugin = plugin or self.culprit(error)
         if plugin:
             self.of_plugins[plugin] += 1
@@ -57,7 +60,10 @@ class Faults:
         return sentence
 
     def culprit(self, error: BaseException) -> str:
-        """Return the name of the plugin that caused an error, by default the first in its traceback; "" if none did."""
+        """Return the name of the plugin that caused an error, or "" if no plugin did.
+
+        A `PluginError` names its plugin. For any other error, it is the outermost plugin in the traceback.
+        """
         if isinstance(error, PluginError):
             return error.plugin
         traceback = error.__traceback__
@@ -81,7 +87,10 @@ def _origin(error: BaseException) -> tuple[str, int] | None:
 
 
 def _root(module: str) -> str:
-    """Return the module that contains all of a plugin's code; a built-in plugin may be a package."""
+    """Return the module or package that has all of a plugin's code, given the `module` that defines the plugin's class.
+
+    For example, `vcsched.plugins.capacity.plugin` gives `vcsched.plugins.capacity`.
+    """
     is_listed = module.startswith("vcsched.plugins.") and not module.startswith("vcsched.plugins._")
     return ".".join(module.split(".")[:3]) if is_listed else module
 

@@ -1,4 +1,7 @@
-"""Orders of queues, jobs and tasks: plugins first, then the defaults (spec 03 §7.3)."""
+"""The orders of queues, jobs, tasks and victims (spec 03 §7.3).
+
+The plugins decide first. If none has a preference, a default such as the creation time does.
+"""
 
 import math
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
@@ -22,17 +25,17 @@ if TYPE_CHECKING:
 
 
 class Order[T](Point[Callable[[T, T], int]]):
-    """An extension point for an order. `compare(a, b)` is negative if a comes first, and 0 if no plugin has a
-    preference.
+    """An extension point that orders items, such as jobs. `compare(a, b)` is negative if `a` comes first.
 
-    A plugin may register these options with its comparison:
+    The first plugin with a preference decides, and 0 means that none has one. A plugin may pass these options to `add`,
+    along with its comparison:
 
-    - `key`: a function that returns a number, a string or a tuple of these. The key must give the same order as the
-      comparison, and must not change until the item itself is placed or evicted. If every plugin gives a key, items are
-      sorted by key instead of being compared. An item for which a custom plugin's key fails comes last.
-    - `lasts`: the key also holds in later sessions, while neither the item nor the cluster's capacity changes.
-    - `waiting(items)`: may return the plugin's own priority queue, which is used if no other plugin is registered. Only
-      the item that was popped last is pushed again.
+    - `key`: a sort key function that returns a number, a string or a tuple of these. If every plugin gives a key, items
+      are sorted by key, which is faster. The key must give the same order as the comparison, and must not change until
+      the item itself is placed or evicted. An item for which a custom plugin's key fails comes last.
+    - `lasts`: the key stays valid in later sessions, as long as the item and the cluster's capacity do not change.
+    - `waiting(items)`: may return the plugin's own priority queue of the items, which is used if no other plugin is
+      registered. Callers push only the item that they popped last.
     - `breaks_ties`: the plugin is asked after all other plugins, whatever its tier.
     """
 
@@ -147,10 +150,10 @@ def queue_less(points: Points, a: Queue, b: Queue) -> bool:
 
 
 def queue_of_queues(points: Points, queues: Collection[Queue], *, all_move: bool = False) -> Waiting[Queue]:
-    """Return a priority queue of the given scheduling queues, in queue order.
+    """Return a priority queue that pops the given scheduling queues in queue order.
 
-    The result assumes that a queue's position changes only between its pop and its next push. Set `all_move` if any
-    position can change at any time.
+    By default, a scheduling queue's place in the order may change only while that queue is popped. Set `all_move` if
+    the place of any queue can change at any time.
     """
     if not all_move and (own := points.queue_order.waiting(queues)) is not None:
         return own
@@ -172,10 +175,10 @@ def job_less(points: Points, a: Job, b: Job) -> bool:
 
 
 def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] = ()) -> Waiting[Job]:
-    """Return a priority queue of jobs. An action may change a job only while the job is popped.
+    """Return a priority queue that pops jobs in job order. An action may change a job only while the job is popped.
 
-    `refused` has lists of blocked jobs to include, each list with its retry condition. The order within a list is
-    cached between sessions. A list is dropped as soon as its condition is no longer met.
+    It starts with the blocked jobs in `refused`, which has (retry condition, jobs blocked on it) pairs. Once a
+    condition is no longer met, its remaining jobs may be skipped.
     """
     key = ssn.job_order.sort_key()
     waiting: Waiting[Job]
@@ -224,7 +227,7 @@ def _with_defaults(key: Callable[[Job], tuple[Any, ...]], faults: ObjectFaults) 
 
 
 def revalidate_lines(ssn: Session) -> None:
-    """Drop the cached sort keys of blocked jobs that may be stale. Call it before reading their lines in order."""
+    """Drop the cached sort keys of blocked jobs that may be stale. Call this before reading them in job order."""
     plugins = [entry.plugin for entry in ssn.job_order.registered]  # one may have failed to open
     totals = ssn.total.tobytes(), ssn.usable.in_service.tobytes()  # shares are fractions of them
     ssn.blocked_jobs.sorted_by((plugins, totals))
@@ -232,12 +235,9 @@ def revalidate_lines(ssn: Session) -> None:
 
 
 def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Queue], bool]) -> dict[Queue, Job]:
-    """Return the first pending job, in job order, of each queue.
+    """Return the first pending job, in job order, of each queue. Blocked jobs count too.
 
     Only queues for which `of(queue)` is true count, and only jobs for which `accepts(job)` is true.
-
-    Blocked jobs are kept in lists, one per queue and retry condition. If the job order is cached, each list is read
-    only until no later job in the list can be the queue's first job.
     """
     cluster, key = ssn.cluster_state, ssn.job_order.sort_key()
     first: dict[Queue, Job] = {}
@@ -268,6 +268,7 @@ def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Qu
             for job in line:
                 offer(job)
         else:
+            # The line is sorted, so it is read only until no later job in it can be the queue's first job.
             for position, job in line.in_order(place):
                 if queue in best and best[queue] <= position:
                     break
@@ -284,7 +285,11 @@ def _while_open[T](condition: RetryCondition, places: Iterable[T]) -> Iterator[T
 
 
 def by_queue(ssn: Session, jobs: Iterable[Job]) -> tuple[Waiting[Queue], dict[str, Waiting[Job]]]:
-    """Return a priority queue of the jobs' queues, and by queue name a priority queue of its jobs."""
+    """Arrange jobs for an action that goes from queue to queue.
+
+    Return a priority queue of the scheduling queues that have any of these `jobs`, and a dictionary that maps each
+    scheduling queue's name to a priority queue of its jobs.
+    """
     queues: dict[Queue, None] = {}
     jobs_of: dict[str, Waiting[Job]] = {}
     for job in jobs:
@@ -298,7 +303,7 @@ def by_queue(ssn: Session, jobs: Iterable[Job]) -> tuple[Waiting[Queue], dict[st
 
 
 def sub_job_less(points: Points, a: SubJob, b: SubJob) -> bool:
-    """Return whether sub-job a comes before b: by the plugins, then by match index, then by key."""
+    """Return whether sub-job `a` comes before `b`: by the plugins, then by `SubJob.match_index`, then by key."""
     answer = points.sub_job_order.compare(a, b)
     if answer:
         return answer < 0
@@ -306,10 +311,11 @@ def sub_job_less(points: Points, a: SubJob, b: SubJob) -> bool:
 
 
 def tasks_in_order(points: Points, tasks: Iterable[Task]) -> list[Task]:
-    """Return the tasks in placement order: by the plugins, by index if all have one, then by age and uid.
+    """Return the tasks in placement order: by the plugins, then by index, then by age and uid.
 
-    Volcano compares some pairs by index and others by age, which is not transitive (spec 03 §21.11). This order is
-    total, and gives the same result wherever Volcano's is well defined.
+    The index is the number at the end of a pod's name. It is used only if all tasks have one. Volcano instead compares
+    some pairs by index and others by age, which is not transitive (spec 03 §21.11). Wherever Volcano's order is well
+    defined, the result is the same.
     """
     listed = list(tasks)
     if len(listed) < 2:
@@ -330,7 +336,10 @@ def tasks_in_order(points: Points, tasks: Iterable[Task]) -> list[Task]:
 
 
 def task_less(points: Points, a: Task, b: Task) -> bool:
-    """Return whether task a comes before b: by the plugins, by index if both have one, then by age and uid."""
+    """Return whether task `a` comes before `b`: by the plugins, then by index, then by age and uid.
+
+    The index is the number at the end of a pod's name. It is used only if both tasks have one.
+    """
     answer = points.task_order.compare(a, b)
     if answer:
         return answer < 0
@@ -382,8 +391,11 @@ def age(task: Task) -> tuple[Any, ...]:
 
 
 def placement_order(ssn: Session, job: Job, tasks: list[Task]) -> list[Task]:
-    """Sort a job's pending tasks for placement: first the tasks that role minima need, then the rest, each in task
-    order. Otherwise spare pods of one role could take the nodes that another role needs."""
+    """Sort a job's pending tasks for placement. The tasks that the minimums of their roles need come first.
+
+    Otherwise, surplus pods of one role could take the nodes that another role needs. Within both groups, the task order
+    applies.
+    """
     ordered = tasks_in_order(ssn, tasks)
     if not job.role_minimum or ssn.compat.first_choice_stands:
         return ordered

@@ -4,8 +4,9 @@ A plugin is a class with a `name`, made once per configuration load from its arg
 the start of every session and registers functions at extension points (`ssn.job_order.add(self, f)`);
 `close(ssn)` ends it. A plugin imports `vcsched.framework` and `vcsched.model`, never another plugin.
 
-Filters and scores come in two forms. The scalar one takes a task and a node, and is easy to write. The vector one
-takes an `Ask` and `Nodes`, and answers for all rows at once; what it reads decides how long the answer is cached:
+A filter or score can be written in two ways. A scalar function takes a task and a node, and is easy to write. A vector
+function takes an `Ask` and `Nodes`, and answers for many nodes at once. Its `reads` argument declares what it depends
+on, which decides how long its answers are cached:
 
     reads="node"        the node object: labels, taints, images, allocatable
     reads="room"        also that node's free resources and pods; is called with arrays and with floats, so it uses
@@ -17,12 +18,15 @@ takes an `Ask` and `Nodes`, and answers for all rows at once; what it reads deci
     reads="candidates"  (scores) the set of nodes that are being compared; never cached
     reads="any"         anything else; never cached, always correct (the default)
 
-Other cached answers may depend on the shape and the node, never on the queue or job. If a function reads more of the
-pod than the built-in fields, `shape_key` must return that data; otherwise pods that differ in it share an answer.
-`queue_key` likewise returns what it reads of the queue. Answers are cached across sessions while the same functions are
-registered, so register methods of the plugin or functions of the module: a lambda or a partial is a new function each
-time. A function that reads the node object and only one part of the form can declare this with `shared_by`; it is then
-called once for all forms with that part.
+For the cache to be correct and effective, follow these rules:
+
+- Except with `reads="job"`, a cached answer may depend on the pod's shape and on the node, but not on the job.
+- If a function reads more of the pod than the fields of a `Form`, return that data from `Plugin.shape_key`. Otherwise
+  pods that differ in it share an answer. If it reads the pod's queue, return that data from `Plugin.queue_key`.
+- Register methods of the plugin or functions of the module. Answers are kept across sessions only while the same
+  functions are registered, and a lambda or a partial is a new function each time.
+- If a function reads the node object and only one part of the form, such as the tolerations, it can declare this with
+  `shared_by`. It is then called once for all forms that agree in that part.
 """
 
 from collections.abc import Hashable
@@ -54,7 +58,8 @@ if TYPE_CHECKING:
 class PastUse(NamedTuple):
     """The average amount of a resource that a namespace has held in a queue.
 
-    The namespace "" stands for all namespaces together. Usage from `half_life_s` seconds ago has half the weight.
+    The namespace "" stands for all namespaces together. Older usage counts less in the average: its weight halves every
+    `half_life_s` seconds.
     """
 
     namespace: str
@@ -76,21 +81,30 @@ class Plugin:
     kinds: ClassVar[tuple[type[Object], ...]] = ()
     """API kinds that only this plugin reads. They are watched once the plugin is in the configuration."""
     deserved: FloatArray | None = None
-    """What queues deserved in the last session, as float64[C, queue rows]. Set by a plugin that computes shares."""
+    """What each queue deserved in the last session, by resource column and queue row.
+
+    Set by a plugin that computes shares.
+    """
     sharing: Settings | None = None
     """Which shared devices the cluster state tracks. Set by the plugin that assigns cards to pods."""
     stage_hold_s: float = 0.0
-    """How long resources are held for the later stages of a gang. Set by the plugin that starts gangs whole."""
+    """For how many seconds resources are held for the later stages of a gang. Set by the `gang` plugin."""
 
     def __init__(self, args: Arguments) -> None:
         self.args = args
 
     def prefetch_state(self, config_maps: ConfigMaps, state: dict[str, Any], steady: float) -> None:
-        """Start loading the plugin's stored state, before the first session of a daemon or of a new configuration.
-        `state` is `ssn.plugin_state`. This method is not called in trials and replays."""
+        """Start loading the state that the plugin has stored in a ConfigMap.
+
+        This is called before the first session of a daemon or of a new configuration, but not in trials and replays.
+        `state` is the dictionary that sessions offer as `ssn.plugin_state`, and `steady` is the current steady time.
+        """
 
     def open(self, ssn: Session) -> None:
-        """Register functions for a session. Plugins are opened in the configured order. Do not loop over all jobs."""
+        """Register the plugin's functions at the start of a session. Plugins are opened in the configured order.
+
+        This runs for every session, so do not loop over all jobs here. `ssn.touched` has those that have changed.
+        """
 
     def close(self, ssn: Session) -> None:
         """End the session: set conditions and metrics. Plugins are closed in reverse order."""
@@ -116,13 +130,17 @@ class Plugin:
         return []
 
     def explain(self, task: Task) -> str:
-        """Return a sentence with names and numbers that `vcsched explain` adds about a pod that fits no node, or "". It
-        is called between sessions, and only when a user asks."""
+        """Return a sentence that `vcsched explain` adds about a pod that fits no node, or "".
+
+        The sentence should give names and numbers. This is called between sessions, and only when a user asks.
+        """
         return ""
 
     def protection(self, job: Job, victim: Task, now: float) -> str:
-        """Return why this plugin keeps a job from evicting a pod at the unix time `now`, or "". `vcsched explain` calls
-        it between sessions. The text must not name objects of another namespace."""
+        """Return why this plugin keeps `job` from evicting the pod `victim` at the unix time `now`, or "".
+
+        `vcsched explain` calls this between sessions. The text must not name objects outside the job's namespace.
+        """
         return ""
 
 

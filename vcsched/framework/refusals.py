@@ -26,7 +26,10 @@ if TYPE_CHECKING:
 
 
 class Refusals:
-    """The refusals of one session. Recording one marks the job as touched, so that its status is reported."""
+    """Records why jobs and tasks were refused in one session.
+
+    Recording a refusal also marks the job as changed, so that its status is written when the session closes.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -37,8 +40,11 @@ class Refusals:
         self._explainers: dict[str, Callable[[], Why | str | None]] = {}  # by job key, from the refusing plugin
 
     def of_job(self, job: Job, stage: str, sentence: str, text: str = "") -> None:
-        """Record that a job was refused before any node was examined. `text` is Volcano's message for this case, if it
-        has one."""
+        """Record that a job was refused before any node was examined.
+
+        `stage` is the reason code from `model.waiting.codes`, and `sentence` the explanation for users. `text` is
+        Volcano's message for this case, if it has one.
+        """
         self.record(job, Why(str(stage), str(sentence), text=text))
 
     def record(self, job: Job, why: Why) -> None:
@@ -54,12 +60,18 @@ class Refusals:
             self._ssn.touched[job.key] = self._refused[job.key] = job
 
     def unmet(self, why: Why) -> Fit:
-        """Record why a pre-filter refuses a pod, and return the error `Fit` for it, whose reason is `why.text`."""
+        """Return the `Fit` with which a `pre_predicate` function refuses a pod, and remember the reason `why`.
+
+        The `Fit` carries only `why.text`. `before_nodes` finds the explanation again by that text.
+        """
         self._unmet[why.text] = why
         return Fit.error(why.text)
 
     def before_nodes(self, refused: Fit) -> FitRecord:
-        """Return the `FitRecord` of a pod that a pre-filter has refused: the same reason for every node."""
+        """Return the `FitRecord` of a pod that a `pre_predicate` function has refused.
+
+        It has the same reason for every node.
+        """
         fit = everywhere(refused.reason, len(self._ssn.nodes))
         fit.unmet = self._unmet.get(refused.reason)
         return fit
@@ -95,9 +107,9 @@ class Refusals:
         )
 
     def by_fault(self, job: Job, error: BaseException) -> None:
-        """Record that a plugin raised an error about a job, in place of the job's other reasons.
+        """Record that an exception ended the work on a job. If a plugin raised it, the error becomes the job's reason.
 
-        If the error came from the scheduler's own code, the job is recorded in `object_faults` and retried later.
+        If it came from the scheduler's own code, the job is recorded in `object_faults` and retried later.
         """
         job.fit_errors = {}
         if not self._ssn.faults.culprit(error):
@@ -139,11 +151,11 @@ class Refusals:
             job.refusal.text = refusal.text if refusal is not None else ""
 
     def _find_limited_nodes(self, job: Job) -> None:
-        """Add the free nodes that the queue's limits forbid to a job's fit errors.
+        """Correct the per-node reasons of a job's pods: where a queue limit forbids a node, name that limit.
 
-        The node search names only the first filter that refuses a node, such as a reservation. That refusal may last
-        longer than the queue's limit does. If any node is added here, the job is also retried whenever resources are
-        freed.
+        The node search records only the first filter that refuses a node, such as a reservation, which can hide the
+        limit. Pods that end on other nodes can make room under the limit. So if a reason is corrected, the job is also
+        retried whenever resources are freed.
         """
         ssn, revised = self._ssn, {}
         for fit, uid in {fit: uid for uid, fit in job.fit_errors.items() if uid in job.pending}.items():

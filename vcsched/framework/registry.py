@@ -1,11 +1,14 @@
-"""Plugins and actions by name: built-in ones, packages, and files of `--plugins-dir` (spec 03 §6).
+"""Finds plugins and actions by name (spec 03 §6).
 
-A built-in name is a module of `vcsched.plugins` or `vcsched.actions` (a dash in the name is an underscore in the
-module, a leading underscore marks a helper); it is imported when it is first used. An entry point of group
-`vcsched.plugins` adds a plugin or replaces a built-in one. A file `<name>.py` in the plugins directory with a
-callable `New(arguments)` does the same, and replaces entry points too.
+A plugin comes from one of three sources. For the same name, a later source replaces an earlier one:
 
-Finding a plugin does not activate it: its name must appear in the tiers of the configuration.
+1. A module of `vcsched.plugins`, which is imported when it is first used. A dash in the plugin's name is an underscore
+   in the module's. A module with a leading underscore is a helper, and no plugin.
+2. An installed package's entry point in the group `vcsched.plugins`.
+3. A file `<name>.py` in `--plugins-dir` that has a callable `New(arguments)`.
+
+Actions are always modules of `vcsched.actions`. Finding a plugin does not activate it: its name must appear in the
+tiers of the configuration.
 """
 
 import importlib
@@ -117,7 +120,7 @@ def _modules_in(path: tuple[str, ...]) -> frozenset[str]:
 
 
 def _class_of(package: str, name: str) -> Any:
-    """Return the class in a module whose `name` attribute is the module's name."""
+    """Import the module of a built-in plugin or action, and return the class in it whose `name` attribute is `name`."""
     module = importlib.import_module(f"{package}.{name.replace('-', '_')}")
     for value in vars(module).values():
         if isinstance(value, type) and getattr(value, "name", None) == name:

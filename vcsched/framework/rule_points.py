@@ -1,4 +1,4 @@
-"""The extension points at which plugins register more than a function: filters, scores and votes on victims."""
+"""The extension points for filters, scores and votes on victims, and the options that plugins can register there."""
 
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, override
@@ -13,8 +13,11 @@ if TYPE_CHECKING:
 
 
 class Filters(Point[Callable[..., Any]]):
-    """The extension point for node filters. If a plugin registers several, their reasons for a node are collected until
-    one is unresolvable or an error. Later plugins are not asked about a node that an earlier one refused."""
+    """The extension point for node filters.
+
+    Once a plugin has refused a node, later plugins are not asked about that node. A plugin's own further filters still
+    are, and add their reasons, until one of them answers `UNRESOLVABLE` or `ERROR`.
+    """
 
     def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         super().__init__(turn, *switches)
@@ -32,15 +35,19 @@ class Filters(Point[Callable[..., Any]]):
         version: Callable[..., Any] | None = None,
         hint: Callable[..., Any] | None = None,
     ) -> None:
-        """Register a filter: `function(task, node) -> Fit | None`, an equivalent `vector(ask, nodes, verdict)` or both.
+        """Register a node filter.
 
-        - `applies(ask)`: returns False if the filter cannot fail for the shape. The filter is then skipped. `applies`
-          is called once per shape, so it must not depend on nodes or pods.
+        Pass `function(task, node) -> Fit | None`, an equivalent `vector(ask, nodes, verdict)`, or both.
+
+        - `reads`: what the filter depends on, which decides how long its answers are cached. See `framework.plugin`.
+        - `applies(ask)`: returns False if the filter cannot fail for the pod's shape. The filter is then skipped.
+          `applies` is called once per shape, so it must not depend on nodes or on other pods.
         - `version(ask)`: for `reads` "pods", "storage", "job" and "node". The filter's answer is cached while the
           version stays the same.
-        - `hint(ask, openings) -> RetryHint | None`: for `reads="job"`. `openings` counts how many pods fit. The hint's
-          measure is an upper bound on how many of these pods the filter allows for this job. Without a hint, a job that
-          the filter refuses is retried after every change, as long as the nodes have free resources for the job.
+        - `hint(ask, openings) -> RetryHint | None`: for `reads="job"`, says when a refused job is worth retrying.
+          `openings` counts how many such pods fit on the nodes. The hint's measure must be an upper bound on how many
+          of them the filter allows for this job. Without a hint, the job is retried after every change, as long as the
+          nodes have free resources for it.
         """
         opening = self._opening(plugin)
         if opening is not None:
@@ -71,13 +78,16 @@ class Scores(Point[Callable[..., Any]]):
         version: Callable[..., Any] | None = None,
         normalise: Callable[..., Any] | None = None,
     ) -> None:
-        """Register a function that scores nodes, in scalar form (`function`) or vector form (`vector`).
+        """Register a score as `function`, which takes node objects, or as `vector`, which takes rows of the node table.
 
-        `function` is `(task, node) -> float` at `node_order`, and `(task, nodes) -> {name: float}` at
-        `batch_node_order`. `vector(ask, nodes)` returns float64[k], or a float for one node. With `normalise`, `vector`
-        returns raw values that do not depend on the candidates and are cached as `reads` says; `normalise(ask, raw:
-        float64[k]) -> float64[k]` turns the raw values of the current candidates into scores. If `version` is given, a
-        cached answer is valid while `version(ask)` stays the same.
+        - `function`: `(task, node) -> float` at `node_order`, and `(task, nodes) -> {name: float}` at
+          `batch_node_order`.
+        - `vector(ask, nodes)`: returns an array with one score per node, or a float if `nodes` is a single node.
+        - `reads`: what the score depends on, which decides how long it is cached. See `framework.plugin`.
+        - `version(ask)`: if given, a cached score is valid while the version stays the same.
+        - `normalise(ask, raw)`: for a score that is relative to the other candidate nodes. `vector` then returns raw
+          values, which do not depend on the candidates and can be cached. `normalise` turns the array of the current
+          candidates' raw values into an array of scores.
         """
         opening = self._opening(plugin)
         if opening is not None:
@@ -108,15 +118,19 @@ class Limit(NamedTuple):
 
 
 class Spares(NamedTuple):
-    """Callbacks with which a plugin that computes queue shares lets reclaim narrow its search for victims.
+    """Callbacks that tell reclaim which queues can spare pods, so that it searches fewer nodes for victims.
 
-    - `could(queue, request)`: whether the queue can spare a pod with this request now, for any reclaimer. As long as
-      `since` is the same object, the answer depends only on the queue's usage.
-    - `under(queue, task)`: the limit that blocks the task, if any.
+    A plugin that computes queue shares provides them.
+
+    - `could(queue, request)`: whether the queue can spare a pod with this request now, for any reclaimer.
+    - `since`: a version of the shares. While it is the same object, the result of `could` depends only on the queue's
+      usage.
+    - `under(queue, task)`: the `Limit` that keeps the task from being placed in the queue, or None.
     - `wants(queue)`: whether the queue may reclaim for any pod at all.
-    - `most(queue, request)`: the highest priority among the queue's jobs that could lose a pod with this request. None
-      if priorities do not matter.
-    - `crowded(task)`: the queues and node rows where this task may evict pods although `could` says no.
+    - `most(queue, request)`: the highest priority among the queue's jobs that could lose a pod with this request. The
+      field is None if priorities do not matter.
+    - `crowded(task)`: exceptions to `could`, as (queue, node rows) pairs. On these nodes, this task may evict that
+      queue's pods anyway.
     """
 
     could: Callable[[Queue, Request], object]
@@ -130,7 +144,8 @@ class Spares(NamedTuple):
 class TakesBack(NamedTuple):
     """A plugin's tests of whether a victim's queue could later reclaim the resources that it loses.
 
-    The victim's queue, `home`, could reclaim them if `claims` and `owes` both hold.
+    `home` is the victim's queue, and `victim` the victim's request. `home` could reclaim the resources if `claims` and
+    `owes` both hold.
 
     - `claims(home, victim)`: after the eviction, `home` would be entitled to a pod with the victim's request.
     - `owes(queue, request)`: the reclaiming queue would exceed its share with one more pod of that request.
@@ -154,7 +169,10 @@ class VictimPolicyTraits(NamedTuple):
     judges_alike: bool = False  # it answers the same for preemptors of equal queue, priority and request
     is_final: bool = False  # if it allows no victim, later tiers are not asked
     could_lose: Callable[[Job], object] | None = None
-    """Returns whether a job could lose a pod now, to any preemptor. A plugin that sets this never abstains."""
+    """A function that returns whether this plugin could allow any pod of a job as a victim now, for any preemptor.
+
+    A plugin that sets this must never abstain in its vote.
+    """
     losers: Callable[[], Iterable[Job]] | None = None  # a superset of those jobs when the session opens
     takes_back: TakesBack | None = None  # of a plugin that weighs queues
     vetoes: bool = False  # later tiers choose only among the victims that it allows
@@ -183,7 +201,10 @@ class Victims(Point[VictimFunction]):
         self._protectors: list[Callable[[Any, Sequence[Task]], Sequence[Task]]] = []
 
     def protect(self, plugin: Named, function: Callable[[Any, Sequence[Task]], Sequence[Task]]) -> None:
-        """Register `function(evictor, candidates)`, which returns the unprotected pods before any tier votes."""
+        """Register `function(evictor, candidates)`, which returns the candidates that may be evicted.
+
+        It runs before the tiers vote, so no plugin can choose a pod that it leaves out.
+        """
         if self._opening(plugin) is not None:
             self._protectors.append(function)
 
@@ -209,8 +230,10 @@ class Victims(Point[VictimFunction]):
         return self._traits.get(voter.plugin, SILENT)
 
     def could_lose(self, job: Job) -> bool:
-        """Return whether the plugins could allow any pod of the job as a victim now, that is, whether some tier has no
-        objection to the job as a whole."""
+        """Return whether the plugins could allow any pod of the job as a victim now.
+
+        That is so if there is a tier in which no plugin rules out the whole job.
+        """
         if self._restart:
             return True  # under `victimRestart`, a plugin's objection to this job may be overruled
         for tier in self._objectors:
@@ -227,9 +250,10 @@ class Victims(Point[VictimFunction]):
         return found if any(all(any(map(could, found)) for could in tier) for tier in self._objectors) else []
 
     def losers(self, jobs: Iterable[Job]) -> Iterable[Job]:
-        """Return a superset of the jobs that could lose a pod.
+        """Narrow down `jobs` cheaply to those that might lose a pod. The result may still have jobs that cannot.
 
-        If a plugin of every tier lists such jobs, the result comes from these lists. Otherwise the result is `jobs`.
+        If every tier has a plugin with the trait `losers`, return the jobs that these plugins list. Otherwise return
+        `jobs` itself.
         """
         if self._restart or len(self._listed) < len(self._objectors):
             return jobs
@@ -278,8 +302,11 @@ class Victims(Point[VictimFunction]):
 
 
 class Union(Point[Callable[[Sequence["Task"]], Iterable["Task"]]]):
-    """The extension point at which plugins name victims. The first tier that names any decides, and protected pods are
-    removed."""
+    """The extension point at which plugins name pods to evict, without a preemptor.
+
+    The first tier that names any pod decides, and the victims are all pods that its plugins name. Protected pods are
+    then left out.
+    """
 
     def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         super().__init__(turn, *switches)

@@ -1,14 +1,18 @@
 """Limits a session's work on searches that start no job, so that jobs that cannot start do not delay other jobs.
 
-One budget covers failed victim searches, reservation plans, and the device searches inside both. The budget is counted
-in steps, so a replay is the same on every machine. A *step* is a tentative change of a node, a backtracking step of the
-device allocator, or other work that takes about as long.
+The limit covers failed victim searches, reservation plans, and the device searches inside both. Work is counted in
+steps and not in seconds, so a replay is the same on every machine. A *step* is a tentative change of a node, a
+backtracking step of the device allocator, or other work that takes about as long.
 
-Each search runs once per *round*, and a round can span several sessions. When the budget is used up, the next session
-continues with the searches that have not run yet.
+A failed search runs once per *round*, and a round can span several sessions. When a session's budget is used up, the
+next session continues with the searches that have not run in this round.
 
-Searches that have not failed recently have a second budget, so that a new job does not wait for a round. If a queue
-uses up the second budget, that queue gets a third budget until its burst of new jobs is over.
+Each session has three budgets of equal size:
+
+- One is for searches that have failed recently, and are being repeated.
+- One is for new searches, so that a new job does not wait behind the repeated ones.
+- One is for a queue whose burst of new jobs has used up the budget for new searches. That queue's new searches move
+  here until the burst is over, so that they do not delay those of other queues.
 """
 
 from collections import Counter
@@ -27,19 +31,29 @@ LEAST_STEPS: Final = 4_000.0
 STEPS_PER_S: Final = 1_000.0
 """Steps earned per second between sessions, so that a replay with a long period searches as much as the daemon."""
 RECENT_S: Final = 60.0
-"""The seconds for which a search counts as repeated after its last failure. The minimum is one round."""
+"""For how many seconds after its last failure a search is charged to the budget for repeated searches.
+
+This lasts at least until every other failed search has been repeated once.
+"""
 _NEW, _BURST, _REPEATED = range(3)
 
 
 def steps_taken(ssn: Session) -> int:
-    """Return a step counter; its increase during a search is the cost of that search. It is 0 while caches are off, so
-    that the extra searches made without caches do not change a decision."""
+    """Return a counter of search work, such as tentative changes of nodes.
+
+    Its increase during a search is that search's cost. The counter stays 0 in tests that turn caches off. More searches
+    run then, and their cost must not change a decision.
+    """
     state = ssn.cluster_state
     return state.room_log.position + ssn.search_budget.other_steps + EFFORT.steps if state.uses_caches else 0
 
 
 class SearchBudget:
-    """The step budget for failed searches, kept across sessions. Work that changes no node goes in `other_steps`."""
+    """Limits how much work each session spends on searches that fail, such as victim searches.
+
+    It is kept across sessions. Work is counted in steps; see `steps_taken`. A search adds to `other_steps` the work
+    that changes no node, since only changes of nodes are counted automatically.
+    """
 
     def __init__(self, least: float = LEAST_STEPS) -> None:
         self._least = self._steps = least
@@ -57,11 +71,14 @@ class SearchBudget:
 
     @property
     def has_skipped(self) -> bool:
-        """Whether the last session may have left out a search."""
+        """Whether the last session may have skipped a search to stay within the budget."""
         return self._is_unfinished or any(self._postponed) or bool(self._round)
 
     def begin(self, steady: float) -> None:
-        """Start a session with a full budget. Start a new round too if no repeated search was postponed."""
+        """Refill the budget at the start of a session. `steady` is the current steady time.
+
+        Once all failed searches have been repeated, a new round begins, in which each may run once more.
+        """
         self._steps = max(self._least, STEPS_PER_S * (steady - self._ended))
         self._round |= self._session
         if not self._postponed[_REPEATED] and self._round:  # a stream of new jobs must not prolong it
@@ -84,7 +101,11 @@ class SearchBudget:
         self._ended = steady
 
     def allows(self, search: Hashable, job: Job | None = None) -> bool:
-        """Return whether a search may run now, or must wait for a later session. Pass `job` for a victim search."""
+        """Return whether a search may run now. If not, it must wait for a later session.
+
+        `search` is a key that identifies the search across sessions. For a victim search, pass the `job` that it is
+        for.
+        """
         if search in self._round:
             return False
         queue = "" if job is None else job.queue_name
@@ -97,16 +118,26 @@ class SearchBudget:
         return False
 
     def allows_more(self, steps: int) -> bool:
-        """Return whether a resumable search may continue after `steps` steps. It may always take its first step."""
+        """Return whether a search that has taken `steps` steps in this session may go on.
+
+        This is for searches that a later session can resume. With `steps` 0 the answer is always yes, so that they make
+        progress.
+        """
         return not steps or self._spent[_NEW] + steps < self._steps or not self.put_off()
 
     def put_off(self) -> bool:
-        """Postpone a search to a later session and return True, or return False if the budget is unlimited."""
+        """Note that a search is left for a later session, and return True.
+
+        If the budget is unlimited, return False instead: the caller must then run the search now.
+        """
         self._is_unfinished = self._least < inf
         return self._is_unfinished
 
     def failed(self, search: Hashable, steps: int, job: Job | None = None) -> None:
-        """Charge the steps of a failed search to its budget. Pass `job` for a victim search."""
+        """Record that a search has failed after `steps` steps, and subtract these from the session's budget.
+
+        `search` and `job` are as for `allows`.
+        """
         if steps:
             queue = "" if job is None else job.queue_name
             self._session.add(search)

@@ -1,7 +1,8 @@
-"""The interfaces through which reservations and autoscaling serve the rest of a session.
+"""The interfaces through which actions and plugins use reservations and autoscaling.
 
-Each base class is the default, and does nothing. The one plugin that implements it replaces `Session.reservations` or
-`Session.scale_ups` in its `open`. `queues.shares` defines a third interface of this kind, for `Session.queue_shares`.
+Each class here is a default that does nothing. The plugin for the feature sets `Session.reservations` or
+`Session.scale_ups` to an instance of its own subclass in `open`. `queues.shares` defines a third interface of this
+kind, for `Session.queue_shares`.
 """
 
 from typing import TYPE_CHECKING, ClassVar, Final
@@ -19,18 +20,25 @@ if TYPE_CHECKING:
 
 
 class Reservations:
-    """The nodes and queue limits that are reserved for waiting jobs."""
+    """The interface to the nodes, and the parts of queue limits, that are reserved for waiting jobs.
+
+    This default has none.
+    """
 
     exist: ClassVar[bool] = False
 
     def __init__(self) -> None:
         self.moved_jobs: set[Job | None] = set()
-        """The jobs whose pods a victim search is placing again to spare a victim. Per-node checks ignore their
-        reservations.
+        """The jobs whose pipelined pods a victim search is moving to other nodes, to avoid an eviction.
+
+        Meanwhile, a check of a single node ignores the reservations of these jobs.
         """
 
     def reserved_for_others(self, ask: Ask, rows: IntArray) -> BoolArray:
-        """Return which of these nodes a pod may not use, whatever is evicted from them."""
+        """Return, for each node in `rows`, whether another job's reservation keeps the pod off it.
+
+        Evicting pods from such a node would not help.
+        """
         return np.zeros(len(rows), dtype=np.bool_)
 
     def unreserved(self, ask: Ask, rows: IntArray) -> IntArray:
@@ -38,11 +46,11 @@ class Reservations:
         return rows[~self.reserved_for_others(ask, rows)] if self.exist else rows
 
     def leave_room_for(self, queue: Queue, task: Task) -> bool:
-        """Return whether a queue's share covers a pod in addition to the reservations that the pod must respect."""
+        """Return whether a queue's share has room for a pod, besides what is reserved there for other jobs."""
         return True
 
     def reserved_in(self, queues: Container[str], task: Task) -> tuple[dict[int, float], str]:
-        """Return how much of these queues' limit is reserved for other jobs than the task's.
+        """Return how much is reserved in these `queues` for jobs other than the task's own.
 
         The result is the amounts by resource column, and the key of the first job for which they are reserved.
         """
@@ -66,14 +74,17 @@ class NodeScaling:
         return False
 
     def has_order(self, job: Job) -> bool:
-        """Return whether nodes for a job are ordered, or likely to be."""
+        """Return whether the autoscaler is adding nodes for a job, or is likely to."""
         return False
 
     def note_reservation(self, job: Job, awaited: Iterable[Task]) -> None:
         """Record that a job has a reservation that waits for the `awaited` pods to end."""
 
     def judge(self, job: Job) -> None:
-        """Decide whether a job that has changed asks for nodes. Call it when the session closes."""
+        """Decide whether a job that has changed should request nodes from the autoscaler.
+
+        Call this when the session closes.
+        """
 
 
 NO_SCALING: Final = NodeScaling()

@@ -1,7 +1,8 @@
 """A session: one pass of the actions over the cluster state, with the plugins' functions registered.
 
-Nothing here loops over the cluster: opening only calls the plugins' `open`, and closing handles only what changed. No
-events are applied during a session, so no snapshot is needed (docs/design.md#one-owner).
+Nothing in this module loops over all jobs or nodes. Opening a session calls each plugin's `open`, and closing it
+handles only what changed. No events are applied during a session, so it needs no snapshot of the cluster state
+(docs/design.md#one-owner).
 """
 
 import random
@@ -211,10 +212,11 @@ class Session(Points):
             self.search_budget.end(cache.steady())
 
     def let_go(self) -> None:
-        """Drop all attributes of a closed session, to break its reference cycles.
+        """Drop all attributes of a closed session, so that its memory is freed without the garbage collector.
 
-        Plugins refer to a session until the next one opens. By then the session has left the garbage collector's young
-        generation, so a cycle would stay until the next full collection.
+        A session has reference cycles, and plugins refer to it until the next session opens. By then it has moved to an
+        old generation of the garbage collector. Without this call it would stay in memory until the next full
+        collection.
         """
         vars(self).clear()
 
@@ -246,17 +248,25 @@ class Session(Points):
         return self.cluster_state.object_faults.isolate(subject)
 
     def retry_on(self, job: Job, condition: RetryCondition | None) -> None:
-        """Record a condition under which a job that was just refused should be retried; None means any change. It takes
-        effect when the action calls `block`."""
+        """Record a condition under which a job that was just refused should be tried again.
+
+        None means that it is tried after any change in the cluster. The condition takes effect when the action calls
+        `block`.
+        """
         self._conditions_of.setdefault(job.key, []).append(condition or self.blocked_jobs.anything())
 
     def retry_on_hint(self, job: Job, hint: RetryHint | None) -> None:
-        """Record a retry condition made from a hint, which all jobs with an equal hint share. None means any change."""
+        """Like `retry_on`, but make the condition from a plugin's retry hint.
+
+        Jobs with equal hints share one condition.
+        """
         self.retry_on(job, self.blocked_jobs.shared(hint) if hint is not None else None)
 
     def block(self, job: Job, action: str) -> None:
-        """Make an action skip a job until one of the conditions recorded by `retry_on` is met, or until any change if
-        there are none."""
+        """Make an action skip a job in later sessions, until one of the conditions that `retry_on` has recorded is met.
+
+        If none was recorded, the job is skipped until anything in the cluster changes.
+        """
         conditions = self._conditions_of.pop(job.key, None) or [self.blocked_jobs.anything()]
         luck = action == "allocate" and len({task.form for task in job.pending.values()}) > 1
         if luck and self.compat.equal_nodes == "chance":
@@ -287,16 +297,25 @@ class Session(Points):
             self._has_offered = True
 
     def set_back(self, job: Job) -> None:
-        """Return a job that has released its resources to phase Inqueue, without reserving its minimum."""
+        """Return a job to the phase Inqueue after its pods have given up their nodes.
+
+        Its minimum is not reserved again.
+        """
         self.accounting.set_phase(job, "Inqueue")
         self.pass_over(job)
 
     def gradients_for_job(self, job: Job) -> Iterable[Iterable[str]]:
-        """Return the HyperNodes to try for a job, as lists of equally preferred names."""
+        """Return the names of the HyperNodes to try for a job, in groups.
+
+        The best group is first; within a group, all are equal.
+        """
         return self.gradient_for_job(job, ROOT, "allocate") if self.gradient_for_job else [[ROOT]]
 
     def gradients_for_sub_job(self, sub: SubJob, hypernode: str) -> Iterable[Iterable[str]]:
-        """Return the HyperNodes to try for a sub-job inside a HyperNode, as lists of equally preferred names."""
+        """Return the names of the HyperNodes to try for a sub-job inside `hypernode`, in groups.
+
+        The best group is first; within a group, all are equal.
+        """
         return self.gradient_for_sub_job(sub, hypernode, "allocate") if self.gradient_for_sub_job else [[hypernode]]
 
     def hyper_node_scores(self, sub: SubJob, names: list[str]) -> dict[str, float]:
@@ -325,7 +344,11 @@ class Session(Points):
         return Statement(self)
 
     def trial(self) -> Statement:
-        """Return an empty statement for a dry run. Its rollback does not record the attempted nodes on the pods."""
+        """Return an empty statement for a dry run.
+
+        An ordinary statement's rollback records in `Task.attempt` where each pod would have fitted. This one's does
+        not.
+        """
         return Statement(self, is_trial=True)
 
     def valid(self, job: Job) -> bool:
@@ -344,8 +367,10 @@ class Session(Points):
         return not self.scale_ups.may_evict(job)
 
     def is_capped(self, job: Job) -> bool:
-        """Return whether a job exceeds a limit such as its user's cap, alone or together with an earlier waiting
-        job.
+        """Return whether a per-user cap, or a similar limit on some jobs of a queue, keeps a job from starting.
+
+        That is also so if the job would fit under the cap, but the room is reserved for an earlier job of the same
+        user.
         """
         return self.limits.holds_back(job) or self.behind_cap(job)
 
@@ -354,7 +379,10 @@ class Session(Points):
         return job in self._cache.successors.expected
 
     def part[T](self, kind: type[T]) -> T:
-        """Return the instance of a policy, an allocator or a writer; see `ClusterState.part`."""
+        """Return the scheduler's one instance of the class `kind`, such as a policy or an allocator.
+
+        See `ClusterState.part`.
+        """
         return self.cluster_state.part(kind)
 
     def queue_less(self, a: Queue, b: Queue) -> bool:
@@ -385,7 +413,11 @@ class Session(Points):
         return annotations
 
     def committed(self, bound: Iterable[Task] = ()) -> None:
-        """Record that a decision was committed, so that jobs that are blocked until any change are retried."""
+        """Count a committed decision as a change of the cluster state.
+
+        The jobs that are blocked until anything changes are then retried. `bound` has the tasks that the decision has
+        bound, for the metrics.
+        """
         self.cluster_state.changes += 1
         assumed = self.assumed
         for task in bound:
@@ -409,7 +441,10 @@ class Session(Points):
         return self.cluster_state.total("used")
 
     def admission_minimum(self, job: Job) -> Mapping[str, float]:
-        """Return what is reserved for an admitted job: its minimum less its gated pods' requests (spec 05 §1.2)."""
+        """Return what is reserved for an admitted job: its minimum resources (spec 05 §1.2).
+
+        The requests of its gated pods are subtracted.
+        """
         return admission_minimum(job, self.job_table)
 
     def set_condition(self, job: Job, kind: object, status: object, reason: object, message: object) -> None:
@@ -431,13 +466,19 @@ class Session(Points):
         self._cache.withheld.report(source)
 
     def reconsider(self, job: Job) -> None:
-        """Unblock a job and invalidate what is cached about it. Call this when a plugin's answers about it change."""
+        """Unblock a job, and invalidate what is cached about it.
+
+        A plugin calls this when its answers about the job have changed.
+        """
         self.accounting.touch(job)
         self.blocked_jobs.lift(job)
 
     def reconsider_nodes(self, rows: Iterable[int]) -> None:
-        """Invalidate the cached `reads="node"` answers for these node rows, and retry the jobs that might now fit
-        there. A plugin calls this in `open` when its answers have changed."""
+        """Invalidate the cached results of filters and scores with `reads="node"` for the nodes in `rows`.
+
+        The jobs that might now fit there are tried again. A plugin calls this in `open` when its answers have changed
+        although the Node objects have not.
+        """
         self.accounting.touch_nodes(rows)
 
     def wake_at(self, when: float) -> None:

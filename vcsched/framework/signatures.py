@@ -1,6 +1,7 @@
 """Signatures: hashable keys that are equal for tasks, or jobs, that the scheduler treats alike.
 
-What failed for one member of such an equivalence class fails for the others as long as the cluster state is unchanged.
+If an attempt fails for one task or job, it need not be repeated for others with the same signature until the cluster
+state changes.
 """
 
 from collections.abc import Hashable
@@ -15,17 +16,18 @@ if TYPE_CHECKING:
 
 
 def task_signature(ssn: Session, task: Task) -> Hashable:
-    """Return a key that is equal for tasks of one job which fit the same nodes and may evict the same victims. The
-    nominated node is left out, because a node that fits without an eviction is found for any equal task."""
+    """Return a key that is equal for the tasks of one job that fit the same nodes and may evict the same victims."""
+    # The nominated node is left out, because a node that fits without an eviction is found for any equal task.
     by_plugins = tuple([alike(task) for alike in ssn.allocatable.alike.values()])
     return ssn.search.shapes.of(task), task.priority, task.pod.spec.priority, task.never_preempts, by_plugins
 
 
 def job_signature(ssn: Session, job: Job) -> Hashable:
-    """Return a key that is equal for jobs that have the same `standing`, the same minimum and equal tasks.
+    """Return a key that is equal for jobs that have the same minimum and equal tasks, and may evict the same victims.
 
-    A job with volumes or devices gets a unique key. A change of the claims can change the shapes of such a job's tasks,
-    without any change of the job itself.
+    A job that is hard to compare gets a key of its own, for example one with roles or with pods on nodes (see
+    `standing`). So does a job with volumes or devices: a change of its claims can change where its pods fit, without
+    marking the job as changed.
     """
     rights = standing(job)
     tasks = [] if rights is job else waiting_tasks(ssn, job)
@@ -40,10 +42,10 @@ def job_signature(ssn: Session, job: Job) -> Hashable:
 
 
 def standing(job: Job) -> Hashable:
-    """Return the part of a job's signature that decides which victims it may evict, such as its queue and priority.
+    """Return a key that is equal for jobs that may evict the same victims.
 
-    The key is unique to the job if the job holds resources, or has gates, roles, sub-groups or anti-affinity to other
-    groups.
+    It has the job's queue and priority, among others. A job gets a key of its own if it holds resources, or has gates,
+    roles, sub-groups or anti-affinity to other PodGroups.
     """
     is_plain = not (job.role_minimum or job.policies or job.gated_count or job.partially_bound)
     is_plain = is_plain and (job.obj is None or job.obj.spec.topology_affinity is None)

@@ -26,7 +26,10 @@ if TYPE_CHECKING:
 
 
 class PlannedOp(NamedTuple):
-    """One operation of a plan, with what is needed to repeat it with the same decisions."""
+    """One placement or eviction of a `Plan`, stored so that `Statement.replay` can repeat it.
+
+    `decisions` has what each ledger chose for it, such as the devices for a pod, so that the replay chooses the same.
+    """
 
     kind: str
     task: Task
@@ -52,7 +55,10 @@ class Ledgers:
 
 
 class Statement:
-    """A list of operations that are committed or undone together. Undoing a trial leaves no trace on its tasks."""
+    """A list of tentative placements and evictions that are committed or undone together.
+
+    Set `is_trial` for a dry run. A rollback then does not record in `Task.attempt` where each pod would have fitted.
+    """
 
     def __init__(self, ssn: Session, *, is_trial: bool = False) -> None:
         self._ssn = ssn
@@ -71,12 +77,12 @@ class Statement:
     # ------------------------------------------------------------------ doing
 
     def allocate(self, task: Task, node: Node) -> str:
-        """Place a pending task on idle resources.
+        """Tentatively place a pending task on a node's idle resources.
 
         Return "" on success. If a ledger refuses, change nothing and return the ledger's reason.
 
         The task is pipelined instead if it fits a queue limit only thanks to evictions that the API server has not
-        accepted yet.
+        accepted yet, since these may still fail.
         """
         ssn = self._ssn
         if ssn.part(Evictor).unanswered and ssn.unaccepted_victims.delay(task, node):
@@ -84,7 +90,10 @@ class Statement:
         return self._do(Op(ALLOCATE, task, node), ALLOCATED)
 
     def pipeline(self, task: Task, node: Node, *, after_eviction: bool = False) -> str:
-        """Give a pending task resources that are being freed. Return "", or the reason why a ledger refused."""
+        """Tentatively give a pending task resources that terminating pods are freeing on a node.
+
+        Return "", or the reason why a ledger refused. `after_eviction` means that these pods were evicted for the task.
+        """
         return self._do(Op(PIPELINE, task, node, after_eviction=after_eviction), PIPELINED)
 
     def evict(self, task: Task, reason: str) -> None:
@@ -145,7 +154,11 @@ class Statement:
         return len(self.ops)
 
     def rollback(self, mark: int = 0) -> None:
-        """Undo the operations after `mark`, last first. Except in a trial, store each placement in `Task.attempt`."""
+        """Undo the operations after `mark`, last first; by default all of them.
+
+        Unless the statement is a dry run, each undone placement is recorded in `Task.attempt`, to report where the pod
+        would have fitted.
+        """
         while len(self.ops) > mark:
             op = self.ops.pop()
             if op.kind != EVICT and not self._is_trial:
@@ -166,7 +179,7 @@ class Statement:
         other.ops = []
 
     def plan(self, mark: int = 0) -> Plan:
-        """Return the operations after the mark as a plan, and undo them."""
+        """Undo the operations after `mark`, and return them as a `Plan` that `replay` can apply again."""
         plan = tuple(
             PlannedOp(
                 op.kind,
@@ -266,9 +279,9 @@ def _leave_ledgers(ssn: Session, op: Op) -> None:
 
 
 def dismiss_expected(ssn: Session) -> None:
-    """Remove the placeholders for replacement pods, and release the resources that were held for their gangs.
+    """Remove the placeholders for the lost pods of gangs, and undo the placements that held resources for these gangs.
 
-    Jobs that were refused because of these placeholders are retried in the next session.
+    Call this when a session closes. Jobs that were refused because of the placeholders are retried in the next session.
     """
     expected = ssn.part(Successors).expected
     if not expected:
@@ -286,13 +299,18 @@ def dismiss_expected(ssn: Session) -> None:
 
 
 def is_undone_at_close(op: Op) -> bool:
-    """Return whether an operation is undone when the session closes: it is uncommitted, or a pipelining."""
+    """Return whether an operation is undone when the session closes.
+
+    That applies to every uncommitted operation. It also applies to committed ones that pipeline a task.
+    """
     return op.state == OPEN or (op.state == COMMITTED and op.kind == PIPELINE)
 
 
 def settle(ssn: Session) -> None:
-    """End the session: undo all pipelining and everything that was not committed. Filters see evicted pods again,
-    because they remain on their nodes until they have stopped."""
+    """Clean up at the end of a session: undo every uncommitted operation, and return the pipelined tasks to pending.
+
+    Evicted pods become visible to filters again, because they remain on their nodes until they have stopped.
+    """
     accounting = ssn.accounting
     accounting.quiet, accounting.tentative = True, False
     try:
@@ -337,7 +355,10 @@ def reopen_best_effort(ssn: Session) -> dict[str, Job]:
 
 
 def bind_allocated(ssn: Session, job: Job) -> None:
-    """Bind every task of a ready job that was placed earlier in this session (spec 03 §12.5)."""
+    """Commit and bind all of a job's tasks that this session has allocated and not committed (spec 03 §12.5).
+
+    Call this once the job has reached its minimum.
+    """
     if not job.counts[ALLOCATED]:
         return
     bound = []

@@ -1,8 +1,9 @@
 """Keeps victims counted against the limits of queues until the API server has accepted their deletion.
 
 A victim leaves its queue's sums when its eviction is committed, so that nothing more is evicted for the same purpose.
-But the deletion may fail, or the scheduler may crash before it is sent, and the victim then goes on running. So a pod
-that fits a limit only without such victims is pipelined instead of bound, like one that waits for a node to be freed.
+But the deletion may fail, or the scheduler may crash before it is sent. The victim then goes on running, and a pod that
+was bound in its place would put the queue over its limit. So such a pod is only pipelined until the deletion is
+accepted.
 """
 
 from typing import TYPE_CHECKING
@@ -18,9 +19,10 @@ if TYPE_CHECKING:
 
 
 class UnacceptedVictims:
-    """Checks whether a placement fits the queue limits while victims whose deletion is not yet accepted still count.
+    """Checks that a queue would stay within its limits even if the evictions in flight failed.
 
-    What those victims hold under each capability is cached by resource column until the next eviction.
+    These are the evictions that the API server has not accepted yet. What their victims hold under each capability is
+    cached until the next eviction.
     """
 
     def __init__(self, ssn: Session) -> None:
@@ -30,7 +32,10 @@ class UnacceptedVictims:
         self._held: dict[Capability, dict[int, float]] = {}
 
     def delay(self, task: Task, node: Node) -> bool:
-        """Return whether a pending task would exceed a limit on this node if the victims went on running."""
+        """Return whether a task's bind to `node` must wait until the API server has accepted the evictions in flight.
+
+        It must if the task would exceed a queue limit should those victims go on running.
+        """
         self._update()
         job = task.job
         if job is None or not self._by_job:
@@ -50,7 +55,10 @@ class UnacceptedVictims:
         return False
 
     def _fill_a_node_limit(self, job: Job, task: Task) -> bool:
-        """Return whether a per-node limit of the job's queue, as in a node group, refuses the task if victims count."""
+        """Return whether a limit of the job's queue on certain nodes, such as a node group, refuses the task.
+
+        For this check, the queue's victims whose deletion is not accepted yet count as still running.
+        """
         ssn = self._ssn
         if not ssn.limited_by_node:
             return False

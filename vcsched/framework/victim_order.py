@@ -1,8 +1,9 @@
-"""The eviction order of victims, computed by sorting.
+"""Sorts victims into eviction order, with few calls to plugins.
 
-`orders.victim_less` calls the plugins for every pair of victims. While no pod is evicted the answers stay the same, so
-each pair of queues is compared once, and the pods of one queue are sorted by key. If comparisons contradict each other,
-which equal shares can cause, or a plugin gives no key, callers fall back to a heap that compares.
+The order is defined by `orders.victim_less`, which calls the plugins for every pair of victims. The answers stay the
+same until a pod is evicted. So this module compares each pair of queues once, and sorts the pods of one queue by key.
+That is impossible if a plugin gives no key, or if the comparisons contradict each other, as they can with equal shares.
+Callers then fall back to a heap that compares pairs.
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence
@@ -21,8 +22,9 @@ if TYPE_CHECKING:
 class VictimQueueOrder(Point[Callable[["Queue", "Queue", "Queue"], int]]):
     """The extension point that says which of two queues loses pods first, given the preemptor's queue.
 
-    A plugin may register `key(preemptor, queues) -> (queue -> key)` with its comparison. If no other plugin orders
-    queues, the queue with the highest key loses first. `key` returns None if these queues cannot be sorted.
+    A plugin may register a function `key(preemptor, queues)` with its comparison. It takes the preemptor's queue and
+    the queues to order, and returns a sort key function, or None if these queues cannot be sorted. The queue with the
+    highest key loses pods first. The key is used only if no other plugin orders queues.
     """
 
     def __init__(self, turn: CurrentPlugin) -> None:
@@ -90,7 +92,10 @@ def first_to_last(points: Points, preemptor: Task, victims: Collection[Task]) ->
 
 
 def _queues_in_order(points: Points, home: Queue, queues: list[Queue]) -> list[Queue] | None:
-    """Return the queues in the order in which they lose pods, or None if the comparisons form a cycle."""
+    """Return the `queues` in the order in which they lose pods to a preemptor of the queue `home`.
+
+    Return None if the comparisons form a cycle.
+    """
     if len(queues) < 2:
         return queues
     key = points.victim_queue_order.key(home, queues) if len(points.queue_order.registered) == 1 else None
@@ -109,13 +114,17 @@ def _queues_in_order(points: Points, home: Queue, queues: list[Queue]) -> list[Q
 
 
 def one_after_the_other(points: Points, preemptor: Task, victims: Sequence[Task]) -> Iterator[Task]:
-    """Yield the victims in Volcano's heap order, which reflects the evictions that the caller makes between items. The
-    heap is built only if more than the first victim is needed."""
+    """Yield the victims in eviction order, for a caller that evicts each one before it takes the next.
+
+    An eviction changes shares, and can thus change the order of the remaining victims. The result follows such changes
+    exactly as Volcano's heap does.
+    """
     less = orders.victim_less(points, preemptor)
     ordered = first_to_last(points, preemptor, victims) if len(victims) > 1 else None
     if ordered is None:
         waiting = LiveQueue(less, victims)
     else:
+        # Many callers need only the first victim, so the heap is built after it.
         yield ordered[0]
         place = {task.uid: number for number, task in enumerate(ordered)}
         waiting = LiveQueue(lambda a, b: place[a.uid] < place[b.uid], victims)  # the order before any eviction

@@ -50,8 +50,10 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 SWITCH_INTERVAL_S = 0.0005
-"""How long a thread may keep the interpreter. With Python's default of 5 ms, probes and scrapes are slow during a
-session."""
+"""How long a thread may hold the GIL while another thread waits for it.
+
+With Python's default of 5 ms, probes and scrapes are slow during a session.
+"""
 
 
 class StartError(Exception):

@@ -1,8 +1,8 @@
 """Starts a session early when a job arrives that could start (`--schedule-at-once`).
 
-This only cuts the pause of `--schedule-period` short. The session waits a moment so that related objects can arrive
-together, and waits longer after a session that used much CPU time. Only a single pod on an idle cluster does not wait
-for others.
+This only shortens the pause of `--schedule-period`. The session still waits a moment, so that the other pods of the
+same workload can arrive. That wait is skipped for a single pod that arrives in a quiet period. After a session that
+used much CPU time, the next one always waits longer.
 """
 
 from typing import TYPE_CHECKING
@@ -22,7 +22,10 @@ REST = 4.0  # times the last session's CPU time; its waits for a core, as beside
 
 
 class AtOnce:
-    """Decides how early the next session may begin, from the timing of the last one. All times are monotonic."""
+    """Decides how early the next session may begin after a job has arrived, instead of waiting for `--schedule-period`.
+
+    All times are monotonic.
+    """
 
     def __init__(self) -> None:
         self._began = self._rested = self._arrived = 0.0
@@ -44,17 +47,20 @@ class AtOnce:
 
 
 def _is_lone_pod(jobs: Collection[Job]) -> bool:
-    """Return whether the only waiting job is a single pod without a PodGroup.
+    """Return whether the only waiting job among `jobs` is a single pod without a PodGroup.
 
-    Such a pod is complete, whereas a gang may still get more pods, even beyond its minimum.
+    There is no point in waiting for further pods of such a job. A gang, in contrast, may still get more, even beyond
+    its minimum.
     """
     first, *others = (job for job in jobs if job.counts[PENDING] or job.pending_phase)
     return not others and first.bare and first.min_available <= 1 and first.counts[PENDING] == 1
 
 
 def could_start(job: Job) -> bool:
-    """Return whether a job is worth an early session: its gang is complete, or it has no pods yet and
-    awaits admission.
+    """Return whether a job is worth an early session.
+
+    A job with pods needs enough of them for its minimum, and one must be pending without a gate. A job without pods
+    must be waiting for admission.
     """
     if job.queue is None:
         return False

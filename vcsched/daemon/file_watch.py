@@ -1,9 +1,10 @@
 """Notices that scheduler.conf or a plugin file has changed (spec 02 §6.5, W37).
 
-What is watched is the *directory*, not the file: editors replace files, and a mounted ConfigMap replaces the link
-`..data`, through which every file of the mount is seen. Events in quick succession count as one change, and only if
-the content differs. `changed` is then called once, in a separate thread; it should only set a flag for the thread
-that loads the files.
+The *directory* is watched, not the file. Editors replace a file instead of writing to it, and the kubelet updates a
+mounted ConfigMap by replacing the symlink `..data`. A watch on the file would miss both.
+
+Events in quick succession count as one change, and only if the content differs. The callback `changed` is then called
+once, in a separate thread. It should only set a flag for the thread that loads the files.
 """
 
 import hashlib
@@ -111,9 +112,9 @@ class DirectoryWatch:
 
 
 class _Stir(FileSystemEventHandler):
-    """Sets a flag on any file system event.
+    """Sets a flag on any file system event in the watched directory.
 
-    The file's name is ignored, since a ConfigMap's `..data` link covers all files.
+    The event's file name is ignored, because an update of a mounted ConfigMap names only the symlink `..data`.
     """
 
     def __init__(self, stirred: threading.Event) -> None:

@@ -31,7 +31,8 @@ def wait_for_first_lists(
 ) -> bool:
     """Apply watch events until the first list of each kind has arrived. Return False if `stopped` is set first.
 
-    After `timeout_s`, only nodes and pods are still awaited. `lagging` returns why lists are late, by plural name.
+    After `timeout_s`, only nodes and pods are still awaited. `lagging()` is for the log: it maps a kind's plural name
+    to why its list is late.
     """
     began = time.monotonic()
     say_at = began + _SAY_S

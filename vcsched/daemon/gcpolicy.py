@@ -1,19 +1,25 @@
-"""When Python's garbage collector may run: between sessions, never inside one (docs/design.md#processes).
+"""Moves Python's garbage collection into the pauses between sessions (docs/design.md#processes).
 
 A full collection of a large cluster state takes tens of milliseconds and frees almost nothing, since the objects of the
-cluster state hold no cycles. After the first lists, all objects are frozen, which excludes them from collections. Later
-collections run between sessions, and examine only objects that were created since.
+cluster state hold no cycles. After the first lists, all objects are frozen, which excludes them from collections. The
+collection after each session examines only newer objects. A full collection runs every `FULL_EVERY_S` seconds.
 """
 
 import gc
 import time
 
 YOUNG = 4_000_000
-"""Allocations after which the youngest generation is collected even inside a session, to bound the memory. The largest
-session of a cluster with 140,000 pods makes half as many, of which 400 are garbage."""
+"""The number of allocations after which the youngest generation is collected even inside a session.
+
+This only bounds the memory, and is not reached normally. The largest session of a cluster with 140,000 pods allocates
+half as many objects, and only 400 of them are garbage.
+"""
 
 FULL_EVERY_S = 600.0
-"""A full collection, with a new freeze, runs this often: it finds cycles that plugins leave."""
+"""The seconds between full collections.
+
+These also examine the frozen objects, to free reference cycles that plugins leave.
+"""
 
 
 class GcPolicy:
@@ -31,7 +37,10 @@ class GcPolicy:
         gc.set_threshold(YOUNG, 1_000_000, 1_000_000)
 
     def synced(self) -> None:
-        """Freeze all objects; called when the cluster state is complete."""
+        """Exclude all existing objects from later collections, with `gc.freeze`.
+
+        Call this once the initial lists are loaded.
+        """
         self._freeze()
 
     def between_sessions(self) -> bool:

@@ -1,7 +1,7 @@
 """Moves the cluster state into huge pages once the first lists are loaded.
 
 A session walks over hundreds of megabytes of small objects. With 4 KiB pages, a tenth of its time is spent on address
-translation. Linux can move memory that is in use since version 6.1; elsewhere nothing happens.
+translation. Moving memory that is already in use needs Linux 6.1 or later. On other systems nothing happens.
 """
 
 import ctypes
@@ -15,7 +15,10 @@ _V3 = logging.INFO - 3
 
 SIZE = 2 << 20
 LEAST = 256 << 20
-"""The least memory that is worth moving. Less is fast anyway, and moving it can take seconds on a busy machine."""
+"""The smallest heap, in bytes, that is moved into huge pages.
+
+A smaller heap is fast anyway, and moving it can take seconds on a busy machine.
+"""
 _HUGEPAGE, _COLLAPSE = 14, 25  # advice to the kernel: <asm-generic/mman-common.h>
 
 
@@ -30,8 +33,8 @@ def use_huge_pages(least: int = LEAST) -> int:
 def ask_for_huge_pages(least: int = LEAST) -> list[tuple[int, int]]:
     """Ask the kernel to move the heap into huge pages in the background, at a few megabytes a second.
 
-    This covers newly allocated memory and the huge pages that a fork has split. Return the start and length of each
-    range, or nothing if the heap has less than `least` bytes.
+    Call this repeatedly, since new memory is allocated and each fork splits huge pages. Return the start and length of
+    each address range, or an empty list if the heap has less than `least` bytes.
     """
     try:
         spans = list(_spans(Path("/proc/self/maps").read_text()))

@@ -1,8 +1,8 @@
 """The daemon's I/O process: `kube.process.child` with the daemon's log format and garbage collection settings.
 
-The I/O process remembers every object that it has sent to the session thread. So a full garbage collection would take
-as long here as in the main process. Reference counting already frees the I/O process's garbage, so collections would
-only slow down writes.
+Garbage collections are made rare here. The I/O process remembers every object that it has sent to the session thread,
+so a full collection would take as long as in the main process, and would delay writes. It would also find little, since
+reference counting already frees this process's garbage.
 """
 
 import gc
@@ -19,7 +19,8 @@ from vcsched.kube.process.launch import Launched, fork, spawn
 def launch(logging_format: str = "text") -> Launched:
     """Start the I/O process.
 
-    Linux forks it, which saves the imports; elsewhere it is spawned, as macOS forbids a fork.
+    On Linux it is forked, so that it need not import the modules again. Elsewhere it is spawned, because forking is
+    unsafe on macOS.
     """
     if sys.platform == "linux":
         return fork(partial(main, logging_format=logging_format))
@@ -27,7 +28,10 @@ def launch(logging_format: str = "text") -> Launched:
 
 
 def main(control: int, data: int, logging_format: str = "text") -> None:
-    """Serve until the daemon stops this process or ends."""
+    """Run the I/O process until the daemon stops it or exits.
+
+    `control` and `data` are the file descriptors of its two connections to the daemon.
+    """
     klog.set_up(0, logging_format=logging_format)  # the level comes with the settings
     gc.set_threshold(YOUNG, 50, 1_000)
     gc.enable()  # the daemon forks with the collector off

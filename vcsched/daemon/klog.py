@@ -24,7 +24,7 @@ _LETTERS = ((logging.CRITICAL, "F"), (logging.ERROR, "E"), (logging.WARNING, "W"
 
 
 def level_of(verbosity: int) -> int:
-    """The logging level of V(verbosity): 20 for 0, 10 for 10 and more."""
+    """Return the Python logging level for a klog verbosity: 20 for verbosity 0, down to 10 for verbosity 10 or more."""
     return logging.INFO - max(0, min(verbosity, MOST_VERBOSE))
 
 
@@ -54,7 +54,10 @@ class KlogFormatter(logging.Formatter):
 
 
 class JsonFormatter(logging.Formatter):
-    """One JSON object for a record. As in Kubernetes, `ts` is in milliseconds, and only errors lack `v`."""
+    """Formats a record as one JSON object.
+
+    As in Kubernetes, `ts` is in milliseconds, and every record but an error has `v`.
+    """
 
     @override
     def format(self, record: logging.LogRecord) -> str:
@@ -108,7 +111,7 @@ def _letter(level: int) -> str:
 
 
 class Verbosity:
-    """The current verbosity of the root logger, which a request may raise for a while.
+    """The current klog verbosity of the root logger. A request to the log level socket may raise it for a while.
 
     `on_change` is called with each new logging level, to pass it on to the I/O process, which has its own log.
     """

@@ -1,8 +1,9 @@
-"""The loop of the session thread: take in events, run a session, answer questions, pause.
+"""The loop of the session thread: apply events, run a session, answer questions, pause.
 
-One session starts `--schedule-period` after the end of the last (spec 02 §7), or earlier (`at_once`). During the pause
-the thread takes in events and answers questions, so that these do not wait for a whole period. An error in a session is
-logged and the next one starts as usual. While sessions keep failing, the probe, a metric and all answers say so.
+A session starts `--schedule-period` after the end of the previous one (spec 02 §7), or earlier (`at_once`). During the
+pause the thread applies events and answers questions, so that these do not wait for a whole period. An error in a
+session is logged, and the next session starts as usual. If sessions keep failing, the readiness probe, a metric and all
+answers report the outage.
 """
 
 import logging
@@ -104,7 +105,7 @@ class Loop:
         self._questions.answer_some(self._cache, self._scheduler)
 
     def _session(self) -> None:
-        """Reload, take in events, run a session and update the metrics."""
+        """Reload the configuration if it has changed, apply new events, run a session, and update the metrics."""
         cache, scheduler = self._cache, self._scheduler
         self._watchdog.work()
         began, cpu_before = time.monotonic(), time.thread_time()
@@ -143,8 +144,8 @@ class Loop:
     def _count_failures(self, error: str) -> None:
         """Count consecutive failed sessions, and report an outage after `FAILURES_IN_A_ROW`.
 
-        `error` is the type of the session's exception, or "". The exception's message is left out, since the message
-        may name any team's objects.
+        `error` is the type name of the session's exception, or "" after a success. The exception's message is not
+        reported, because all users see the outage and the message may name another team's objects.
         """
         self._failures = self._failures + 1 if error else 0
         self.outage = messages.SESSIONS_FAIL(error=error) if self._failures >= FAILURES_IN_A_ROW else None
@@ -182,7 +183,7 @@ class Loop:
             taken = time.monotonic()
 
     def announce(self) -> None:
-        """Report the creation times of new and changed jobs, and the queues' counts of pods, to the metrics."""
+        """Update the metrics before a session: the creation times of jobs, and each queue's pods by status."""
         self._task_counts.update(self._cache.cluster_state, self._scheduler.metrics.queues.tasks)
         seen = self._scheduler.metrics.jobs.seen
         for job in self._cache.cluster_state.touched.values():
@@ -191,7 +192,10 @@ class Loop:
                     seen(job.key, job.queue_name, job.created)
 
     def publish(self) -> None:
-        """Update metrics: finished binds, series of deleted jobs and queues, and the number of refused objects."""
+        """Update the metrics after a session.
+
+        Record the finished binds and the number of invalid objects, and drop the series of deleted jobs and queues.
+        """
         cache, metrics = self._cache, self._scheduler.metrics
         for took_s, age_s in cache.binder.times:
             metrics.observe_stage("Bind", took_s)

@@ -1,4 +1,4 @@
-"""What the daemon reports on the pod it runs in: the subject of its own events, and the termination message."""
+"""Identifies the daemon's own pod, so that events can name it, and writes that pod's termination message."""
 
 import contextlib
 import logging
@@ -16,9 +16,10 @@ _KUBELET_LIMIT_BYTES = 4096
 
 
 def own_pod(environment: Mapping[str, str], default_namespace: str) -> Reference:
-    """The daemon's pod, from the downward API or else from the host name and the service account.
+    """Return a reference to the daemon's own pod.
 
-    `kubectl describe pod` shows an event only if it has the UID; `kubectl get events` shows it in any case.
+    It comes from the downward API, or else from the host name and the service account. Without the downward API the
+    reference has no UID. Events about it then appear in `kubectl get events`, but not in `kubectl describe pod`.
     """
     namespace = environment.get("POD_NAMESPACE", "")
     if not namespace:

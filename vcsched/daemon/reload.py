@@ -1,7 +1,7 @@
-"""The configuration and the custom plugins in force, and their reload between sessions (spec 02 §6.4, §6.5).
+"""Holds the active configuration and custom plugins, and reloads them between sessions (spec 02 §6.4, §6.5).
 
-The watches run in separate threads and only set a flag; `reload` reads the files in the session thread. If a file or
-plugin is invalid, the old one stays in force, and the log, a metric and an event show it.
+The file watches run in separate threads and only set a flag. `reload` reads the files in the session thread. If a file
+is invalid, its last valid version stays in force, and the error is reported in the log, a metric and an event.
 """
 
 import contextlib
@@ -52,7 +52,10 @@ class InForce:
         return "" if self._loader.valid else f"--scheduler-conf {self._conf} is refused: {self._loader.error}"
 
     def watch(self) -> None:
-        """Prepare the watches. FileNotFoundError if the directory of the configuration is missing."""
+        """Create the file watches, without starting them.
+
+        Raises FileNotFoundError if the configuration's directory is missing.
+        """
         if self._conf:
             self._watches.append(watch_configuration(self._conf, self.note_conf))
         if self._plugins_dir:
@@ -111,7 +114,7 @@ class InForce:
             return False
 
     def stop(self) -> None:
-        """End the watches that run."""
+        """Stop the file watches."""
         for watch in self._watches:
             with contextlib.suppress(RuntimeError):  # one that was never started
                 watch.stop()

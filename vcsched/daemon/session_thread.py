@@ -1,6 +1,7 @@
-"""The session thread: everything from the creation of the default queues to the last write.
+"""The life of the session thread, from the daemon's start to its last write.
 
-    load the configuration → queues → wait for the lease → follow → first lists → sessions → hand over
+    load the configuration → create the default queues → wait for the lease → start the watches
+    → wait for the first lists → run sessions → finish the writes and release the lease
 
 `SchedulingThread.run` performs these steps in order (spec 02 §2 and §3); `app` starts it beside the HTTP servers. When
 the lease is lost, all API requests are blocked first (`kube.http.fence`), so that no decision of this replica is
@@ -65,8 +66,10 @@ LOST_GRACE_S = 10.0
 """How long the process waits for the running session after it has lost the lease."""
 
 NICENESS = 5
-"""Niceness of the session thread, added to the daemon's. With few cores, writes then have priority over the next
-session."""
+"""How much the session thread's niceness exceeds the daemon's.
+
+On a machine with few cores, sending the last session's writes thus takes precedence over the next session.
+"""
 
 FATAL = 255
 
@@ -125,9 +128,10 @@ class SchedulingThread:
         return self.cache.cluster_state.changes, self._loop.latest.seconds * 1e3 if self._loop is not None else 0.0
 
     def lacking(self) -> Sequence[str]:
-        """Return why this replica is not ready, or nothing if it is. A standby is ready if it could take over.
+        """Return the reasons why this replica is not ready; the list is empty if it is ready.
 
-        A leader stays ready after a refused reload, since it schedules with the last good configuration.
+        A standby is ready if it could take over. A leader stays ready after a refused reload, since it schedules with
+        the last good configuration.
         """
         if self.lost:
             return [self.lost]
@@ -152,7 +156,7 @@ class SchedulingThread:
     # ------------------------------------------------------------------ the thread
 
     def run(self, gates: FeatureGates, questions: Questions) -> int:
-        """Run from start to end; returns the exit code."""
+        """Wait for the lease, load the cluster state, and run sessions until the daemon stops. Return the exit code."""
         threading.current_thread().name = "session"
         self._watchdog.start()
         try:
@@ -267,8 +271,9 @@ class SchedulingThread:
         os._exit(FATAL)
 
     def _lost_the_io_side(self, why: str) -> None:
-        """Shut down because the lease is lost or the I/O process has ended, so that no further decision would be
-        written.
+        """Shut down, because the lease is lost or the I/O process has ended.
+
+        In both cases no further decision can be written.
         """
         self.lost = why
         log.critical("%s", why)

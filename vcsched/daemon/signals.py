@@ -1,8 +1,10 @@
 """What the process does on signals (spec 02 §2 no. 7, §19, W36).
 
-The first SIGTERM or SIGINT asks for an orderly end, a second one ends the process with status 1. SIGUSR1 and SIGUSR2
-ask for a dump. A dump signal is ignored until the daemon has logged in, because the signal's default action would kill
-the process. SIGTERM and SIGINT need handlers too, because the first process of a container ignores them by default.
+The first SIGTERM or SIGINT starts a graceful shutdown, and a second one ends the process with status 1. Both need
+explicit handlers, because PID 1 of a container ignores them by default.
+
+SIGUSR1 and SIGUSR2 ask for a dump of the cache. Until the daemon has connected to the API server they are ignored,
+since their default action would kill the process.
 """
 
 import asyncio

@@ -26,7 +26,10 @@ _POLL_S = 0.2
 
 
 class Standby:
-    """Waits for the lease, and meanwhile reloads the configuration and tries the watches."""
+    """Waits for the leader lease.
+
+    Meanwhile it reloads the configuration, and tests that the essential kinds can be watched.
+    """
 
     def __init__(self, in_force: InForce) -> None:
         self._in_force = in_force

@@ -1,4 +1,4 @@
-"""Keeps the metric of each queue's pods by status, from the jobs that have changed (spec 12)."""
+"""Maintains the metric of each queue's pods by status. Only the jobs that have changed are recounted (spec 12)."""
 
 from typing import TYPE_CHECKING
 

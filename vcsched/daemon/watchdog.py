@@ -1,18 +1,18 @@
-"""Detects that the session thread is stuck. After ten seconds the watchdog logs the plugin and the line of code. Later
-it ends the process.
+"""Detects that the session thread is stuck, for example in a plugin's endless loop.
 
-A plugin may loop forever. The lease would still be renewed and probes answered, so no standby would take over.
+After ten seconds the watchdog logs the plugin and the line of code. After `--session-timeout` it ends the process.
+Otherwise the lease would still be renewed and probes answered, and no standby would take over.
 
 A long session is not ended while it makes progress. Progress is a bind, an eviction, or work on a job or pod that no
 earlier check has seen. An endless loop soon stops reaching new jobs and pods.
 
-Code such as a very slow regular expression may also keep all other threads from running. Then no signal handler runs,
-and no other process can kill a container's first process. So a timer of the interpreter ends the process, unless the
-watchdog thread restarts the timer in time.
+Code that never releases the GIL, such as a very slow regular expression, also blocks the watchdog's thread and the
+signal handlers. Other processes in the container cannot kill its PID 1 either. For this case, a `faulthandler` timer
+ends the process unless the watchdog's thread restarts the timer in time.
 
-Time is measured by counting checks that are a second apart, not with a clock. So a process that was suspended for some
-seconds does not count as stuck. The timer does end a process that was suspended for more than `BLOCKED` checks, but
-such a process has already lost its lease.
+The watchdog measures time by counting its checks, which are a second apart, and not with a clock. So a process that was
+suspended for some seconds does not count as stuck. The timer does end a process that was suspended for more than
+`BLOCKED` seconds, but such a process has already lost its lease.
 """
 
 import faulthandler
@@ -37,9 +37,9 @@ LOOK_S = 1.0
 SAY_AFTER = 10
 WIND_UP_EVERY = 5
 BLOCKED = 20
-"""The process exits if none of its threads could run for this many seconds.
+"""The process exits if the watchdog's thread could not run for this many seconds.
 
-That is less than the 25 s within which SIGTERM must take effect.
+Signal handlers cannot run then either. The value is below the 25 s within which SIGTERM must end the process.
 """
 
 
@@ -91,8 +91,10 @@ class Watchdog:
         self._ended.set()
 
     def hurry(self, limit_s: float, last_s: float) -> None:
-        """Tighten the limits for a shutdown: the current work has `limit_s` seconds, and the process exits after
-        `last_s`.
+        """Tighten the limits for a shutdown.
+
+        The current work counts as stuck after `limit_s` more seconds, even if it makes progress. The process exits
+        after `last_s` seconds in any case.
         """
         self._limit = limit_s
         self._looks = 0
@@ -122,9 +124,9 @@ class Watchdog:
         self._unwind()
 
     def _wind_up(self) -> None:
-        """Restart the interpreter's timer, which ends the process when it expires.
+        """Restart the `faulthandler` timer that ends the process.
 
-        The timer expires only if the watchdog thread cannot run.
+        The watchdog's thread calls this regularly, so the timer expires only if that thread cannot run.
         """
         if self._limit and not self._ends:
             faulthandler.dump_traceback_later(BLOCKED * self._look_s, exit=True)

@@ -1,6 +1,6 @@
-"""Access checks for routes: who may use the plain HTTP ports, and who the TLS port.
+"""Wrappers that restrict HTTP routes to local callers, to callers with a token, or to metrics scrapers.
 
-The module `sight` decides which namespaces an admitted caller sees.
+The module `sight` decides which namespaces an accepted caller may see.
 """
 
 from collections.abc import Awaitable, Callable, Mapping
@@ -34,7 +34,8 @@ def only_local(routes: Routes) -> Routes:
 def for_callers(routes: Routes) -> Routes:
     """Wrap routes so that they require a token for vcsched's audience, even from this machine.
 
-    Login tokens are refused, so that nobody gets used to sending them.
+    An ordinary login token is refused, so that users do not get into the habit of giving their cluster credentials to
+    the scheduler.
     """
 
     async def guard(route: Route, asked: Asked) -> Reply:

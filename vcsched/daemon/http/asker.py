@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from vcsched.daemon.session_thread import SchedulingThread
 
 ANSWER_S = 20.0
-"""How long a question waits for the end of a session."""
+"""For how many seconds a question waits for its answer. The session thread answers only between sessions."""
 
 TRIAL_S = 60.0
 """How long a question may take that runs a simulation."""
@@ -28,8 +28,9 @@ TRIAL_S = 60.0
 class Asker:
     """Sends questions to the session thread on behalf of all HTTP servers of the daemon.
 
-    `read` fetches objects from the API server. If `read` is given, it is used to complete the answers about Jobs
-    without pods. The completed answers are cached, so that all open web pages share those API requests.
+    `read`, if given, fetches objects from the API server. It completes the answers about a Job without pods, for
+    example with the ResourceQuota that refuses them. Such answers are cached, so that all open web pages share the API
+    requests.
     """
 
     def __init__(self, scheduling: SchedulingThread, read: Read | None = None, caller_namespace: str = "") -> None:

@@ -1,9 +1,11 @@
 """Limits the connections of the daemon's HTTP servers, and closes those that send no request.
 
 The HTTP library waits for ever for the rest of a request's headers. A thousand connections that send half a request
-would take every file descriptor, and the kubelet's probes would fail. So a connection has five seconds for the headers
-of its first request, and at the limit, the connection that has been idle longest is closed. Requests other than probes
-may occupy only half of the connections, so there always is an idle one to close.
+would take every file descriptor, and the kubelet's probes would fail. Three rules prevent that:
+
+- A connection has five seconds for the headers of its first request.
+- At the limit on connections, a new connection replaces the one that has been idle longest.
+- Requests other than probes may occupy only half of the connections, so there always is an idle one to replace.
 """
 
 import asyncio
@@ -53,7 +55,7 @@ class Connections:
 
     @property
     def is_busy(self) -> bool:
-        """Whether so many requests are being worked on that the remaining connections are kept for probes."""
+        """Whether half of the allowed connections have a request in progress. The other half is kept for probes."""
         return len(self._busy) >= self._most // 2
 
     def begins(self, transport: asyncio.BaseTransport) -> None:

@@ -1,6 +1,6 @@
-"""Forwards `/history/…` to the history process, with the namespaces that the caller may see.
+"""Forwards `/history/…` requests to the history process, and tells it which namespaces the caller may see.
 
-The session thread is not involved, so scheduling does not depend on the history, and a standby answers too.
+The session thread is not involved. A slow history thus cannot delay scheduling, and a standby replica can answer too.
 """
 
 from collections.abc import Mapping

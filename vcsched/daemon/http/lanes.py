@@ -14,7 +14,10 @@ MOST_TRIALS = 8
 """How many trials may run or wait in a lane; more are refused at once."""
 
 WAIT_S = 45.0
-"""How long a trial waits for its turn. After a longer wait, a command would give up before the answer comes."""
+"""For how many seconds a trial may wait for earlier trials before it is refused.
+
+After a longer wait, the client would time out before the answer comes.
+"""
 
 
 class Lane:

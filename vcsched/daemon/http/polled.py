@@ -22,9 +22,10 @@ Work = Callable[[Callable[[Any], None]], Awaitable[Any]]
 
 
 class PolledTrials:
-    """Tracks the trials of one `Lane` whose clients poll for the result.
+    """Runs trials in the background, and keeps their progress and results for clients that poll.
 
-    A trial's key includes the client's permissions and the name that the client chose for the trial.
+    `lane` queues the trials. The key that identifies a trial includes the name that the client chose for it and the
+    client's permissions. A client with other permissions thus cannot read the result.
     """
 
     def __init__(self, lane: Lane) -> None:
@@ -32,8 +33,11 @@ class PolledTrials:
         self._trials: dict[Hashable, _Trial] = {}
 
     async def poll(self, key: Hashable, work: Work, initial: Any) -> Any:
-        """Return the answer of a trial, or else its last partial answer. The first poll starts the trial, and returns
-        `initial` at once. Raises what the trial raises, or `BusyError`."""
+        """Return the answer of the trial `key` if it has finished, or else its latest partial answer.
+
+        The first poll starts the trial by calling `work`, and returns `initial` at once. Raises what the trial raises,
+        or `BusyError`.
+        """
         self._trials = {key: each for key, each in self._trials.items() if not each.is_obsolete()}
         if (trial := self._trials.get(key)) is None:
             self._lane.check_capacity()

@@ -208,8 +208,9 @@ def dump_route(ask: Ask) -> Route:
 
 
 def _hint(kind: str, asked: Asked) -> str:
-    """Return a hint to append to the "not found" error for a pod or job that the scheduler does not know, but may
-    exist.
+    """Return a text to append to the "not found" error for a pod or job.
+
+    It says why an object that exists in the cluster may still be unknown to the scheduler.
     """
     if kind == "pod":
         return ", or another scheduler places it: see its spec.schedulerName"
@@ -253,7 +254,8 @@ async def _tried_out(ask: Ask, group: AboutPodGroup, sight: Sight, asked: Asked)
 async def _helps(ask: Ask, key: str, sight: Sight, asked: Asked) -> Helps:
     """Return the changes that would let a PodGroup start.
 
-    If the query names the `trial`, return what is known so far; the client then polls.
+    If the request has the query parameter `trial`, do not wait for the simulation but return what is known so far. The
+    client then polls with the same value.
     """
     args = {"key": key, "hidden": sight.hidden, "trial": asked.query.get("trial", "")}
     return msgspec.convert(await told(ask, "helps", args), Helps)
@@ -292,9 +294,9 @@ def _namespace(kind: str, key: str) -> str | None:
 async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
     """Return which namespaces the caller of a request may see, or raise `Refused`.
 
-    A remote caller must be allowed to list PodGroups in `namespace`, or in any namespace if that is "". Permissions are
-    checked only for namespaces that have jobs. A client can name its own namespace in the query parameter `own` to have
-    that namespace checked too.
+    A remote caller must be allowed to list PodGroups in `namespace`. If `namespace` is "", the caller must be allowed
+    that in at least one namespace. Only the namespaces that have jobs are checked, plus one that the client may name in
+    the query parameter `own`.
     """
     if asked.is_cross_origin:
         raise Refused("requests from pages of another origin are refused", 403)

@@ -1,7 +1,8 @@
-"""What the daemon serves: metrics and profiles on one address, health and explanations on the other (spec 02 §4).
+"""The routes for metrics, profiles and health checks (spec 02 §4).
 
-`/healthz` only tells that the process is alive, also on a standby, since Kubernetes kills the pod if it fails.
-`/readyz` lists what is missing until the scheduler works: the lease, the first lists, a recent session.
+`/healthz` only tells that the process is alive. It succeeds on a standby too, since Kubernetes would otherwise kill the
+pod. `/readyz` lists what keeps the replica from working, such as an initial list that is missing or a session that is
+overdue.
 """
 
 import asyncio
@@ -29,9 +30,11 @@ symbol and trace exist for Go programs only
 
 
 def metrics_routes(exposition: Callable[[], bytes] | None, command: Sequence[str] | None = None) -> Mapping[str, Route]:
-    """Return the routes of `--listen-address`: `/metrics` if `exposition` is given, and `/debug/pprof` if `command` is.
+    """Return the routes of `--listen-address`.
 
-    `exposition` may be slow, so it runs in a thread.
+    - `exposition`: returns the text for `/metrics`. It may be slow, so it runs in a thread. With None there is no
+      `/metrics`.
+    - `command`: the daemon's command line, for `/debug/pprof/cmdline`. With None there are no `/debug/pprof` routes.
     """
     routes: dict[str, Route] = {}
     if exposition is not None:
@@ -112,9 +115,10 @@ async def _profile(asked: Asked) -> Reply:
 
 
 def _sample(seconds: float) -> Counter[str]:
-    """Sample the stacks of all other threads, and return how often each was seen, with its outermost call first.
+    """Sample the stacks of all other threads for `seconds`, and return how often each stack was seen.
 
-    At least one sample is taken, however busy the machine is.
+    A stack is written as function names joined by `;`, outermost first. At least one sample is taken, however busy the
+    machine is.
     """
     counts: Counter[str] = Counter()
     own = threading.get_ident()

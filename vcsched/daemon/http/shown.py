@@ -1,8 +1,8 @@
-"""Answers about the whole cluster, which are cached because clients ask for them again and again.
+"""Caches the answers about the whole cluster, such as job lists, because clients ask for them again and again.
 
 Most of these answers are computed in a forked process. A fork slows down the next session, because each memory page
-that the session writes causes a page fault. So the cached answers of all open web pages expire together. The forks then
-happen close together, and few sessions are slowed down.
+that the session writes causes a copy-on-write fault. Several forks before one session cost no more than one. So the
+answers for all open web pages expire together, and are recomputed at about the same time.
 """
 
 import asyncio
@@ -63,10 +63,7 @@ class Shown:
         self._batches: dict[Hashable, _Batch] = {}
 
     async def answer(self, question: str, args: Mapping[str, Any]) -> Any:
-        """Return the cached answer to a question, or else ask and cache it.
-
-        Completing an answer from the API server blocks no other question.
-        """
+        """Return the cached answer to a question, or else ask the session thread and cache its answer."""
         key, is_of_page = (question, tuple(sorted(args.items()))), question in OF_PAGES
         async with self._one_page if is_of_page else nullcontext(), self._one_question:
             began = self._clock()
@@ -75,6 +72,8 @@ class Shown:
             if key not in batch.answers:
                 answer = await self._ask(question, args)
                 batch.took_s += self._clock() - began
+                # Data from the API server is added in a task of its own, outside the locks, so that it delays no other
+                # question.
                 batch.answers[key] = asyncio.create_task(self._completed(question, answer, batch))
         return await asyncio.shield(batch.answers[key])  # other clients may wait for it when this one leaves
 
@@ -85,11 +84,10 @@ class Shown:
         return answer
 
     def news(self) -> tuple[int, float]:
-        """Return the change counter and the last session's duration for the web page.
+        """Return the counter of cluster changes that the web page polls, and the last session's duration in ms.
 
-        While the page's answers are cached, the counter keeps the value that it had when the answers were computed. A
-        page reloads only once for each change of the counter. If the counter moved earlier, the page would reload the
-        cached answers and stay outdated.
+        The page fetches its answers again, once, whenever the counter changes. So the counter is held at its old value
+        until the cached answers expire. Otherwise the page would fetch the old answers again, and then stay outdated.
         """
         (changes, ms), batch = self._news(), self._batches.get(_PAGES)
         return batch.changes if batch is not None and batch.is_fresh(self._clock()) else changes, ms

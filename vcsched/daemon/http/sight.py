@@ -1,7 +1,7 @@
 """Decides which jobs a caller may see: those whose PodGroups the caller may list.
 
 Other jobs count in totals, but are not named. The hidden namespaces are passed to the code that builds the answer
-(`answers.questions.names.shown`); no finished text is rewritten.
+(`answers.questions.names.shown`), which leaves the names out. Nothing is censored afterwards.
 """
 
 import time
@@ -15,7 +15,10 @@ KEPT_S = 60.0
 
 @dataclass(frozen=True)
 class AllBut:
-    """The set of all namespaces except the `allowed` ones. A namespace that was never reviewed is thus hidden, too."""
+    """The namespaces that are hidden from a caller: all except the `allowed` ones.
+
+    A namespace for which the caller's permissions were never checked is thus hidden too.
+    """
 
     allowed: frozenset[str]
 

@@ -23,13 +23,16 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 RARELY = 10.0
-"""A simulation is repeated only after this multiple of the CPU time that it took."""
+"""Limits how often start times are simulated: a simulation with 1 s of CPU time is reused for this many seconds."""
 OLDEST_S = 300.0
 """The age in seconds after which the result of a simulation is no longer shown."""
 WAIT_S = 0.3
-"""How long a list waits for a new simulation, unless the last one took longer."""
+"""For how many seconds a job list waits for a new simulation. It does not wait at all if the last one took longer."""
 FEW_PODS, QUICK_S = 300, 1.0
-"""With at most `FEW_PODS` pods, and while a simulation takes under `QUICK_S` of CPU time, each list gets a new one."""
+"""The limits of a small cluster, in which each job list for a command gets a new simulation.
+
+Such a cluster has at most `FEW_PODS` pods, and its last simulation took less than `QUICK_S` seconds of CPU time.
+"""
 OVERDUE_S = 60.0
 """An expected start that is overdue by more than this many seconds is not shown."""
 
@@ -77,10 +80,10 @@ class SharedStarts:
         return answer | {"jobs": rows, "isEstimating": is_estimating}
 
     async def _simulate_if_due(self, *, is_page: bool) -> None:
-        """Start a simulation if one is due, and wait for it if it is likely to be quick.
+        """Start a simulation of the jobs' start times if one is due, and wait for it if it is likely to be quick.
 
-        In a small cluster, requests from commands get additional simulations. Requests from the web page never do,
-        because the page asks again at every change.
+        In a small cluster, every request from a command gets a new simulation. Requests from the web page (`is_page`)
+        do not, because the page asks again at every change.
         """
         last, wait_s = self._last, 0.0
         is_quick = not is_page and self._pods() <= FEW_PODS and last.took_s < QUICK_S

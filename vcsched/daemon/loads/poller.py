@@ -1,4 +1,4 @@
-"""Asks the source of node loads in a thread of its own, so that no session waits for it.
+"""Polls the metrics source for node loads in a separate thread, so that no session waits for it.
 
 Results reach the session thread over the link. A failed poll changes nothing: the known loads keep their timestamps,
 and eventually become stale.

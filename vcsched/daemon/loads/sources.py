@@ -35,7 +35,10 @@ _QUERY = (
 
 
 def read_loads(section: Mapping[str, str], read: Read, now: float) -> dict[str, NodeLoad]:
-    """Ask the source that a usable `metrics` section names. Raises `TransportError` or `AnswerError`."""
+    """Return the load of each node, by name, from the source that the configuration's `metrics` section names.
+
+    The `section` must be valid. Raises `TransportError` or `AnswerError`.
+    """
     if section["type"] == ADAPTOR:
         loads = _from_adaptor(read)
     else:

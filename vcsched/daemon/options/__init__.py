@@ -1,1 +1,1 @@
-"""Flags and feature gates, and what they mean to the parts of the daemon."""
+"""The daemon's flags and feature gates, and the settings that follow from them for the cache and the I/O process."""

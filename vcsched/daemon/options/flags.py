@@ -1,7 +1,8 @@
 """The flags of the scheduler daemon: Volcano's (spec 02 §1.2), and those of vcsched.
 
-`read_options` gives a frozen `Options` whose fields are the flags' names with underscores. What a flag
-means is its text in the table. Feature gates are checked in `gates`, which knows the server.
+`FLAGS` lists each flag with its default and its help text. `read_options` returns a frozen `Options`, whose fields are
+the flags' names with underscores. The module `gates` evaluates feature gates, because their defaults depend on the API
+server's version.
 """
 
 import logging
@@ -36,7 +37,7 @@ _V2 = logging.INFO - 2
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Options:
-    """The options of a run. Durations are seconds."""
+    """The values of the daemon's command-line flags, which `FLAGS` describes. Durations are in seconds."""
 
     master: str
     kubeconfig: str

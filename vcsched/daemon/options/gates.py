@@ -1,7 +1,7 @@
-"""Feature gates: ours, and Kubernetes' with the defaults of the connected server's version (spec 02 §1.4).
+"""Feature gates: the scheduler's own, and those of Kubernetes (spec 02 §1.4).
 
-Volcano is built against one Kubernetes release, but takes the defaults of the gates from the API server's version. That
-way no filter relies on objects that the server does not have. A gate that is set by a flag overrides its default.
+As in Volcano, a Kubernetes gate has the default that it has in the connected API server's version. That way no filter
+relies on objects that the server does not have. A gate that is set by a flag overrides its default.
 """
 
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,7 @@
-"""Kubernetes' feature gates: which are on by default, from which minor version (as of 1.38.0-rc.0).
+"""Kubernetes' feature gates, each with the minor version from which it is on by default (as of 1.38.0-rc.0).
 
-Kubernetes lists gates by version; this table has the version of each gate. A gate that was on for a while and is off
-in 1.38 counts as off. The names are needed to tell a Kubernetes gate from a misspelt one.
+A gate that was on for a while and is off in 1.38 counts as off in all versions. Gates that vcsched does not read are
+listed too, so that it can tell them from misspelt names.
 """
 
 from collections.abc import Mapping

@@ -24,7 +24,7 @@ _FALSE = frozenset({"0", "f", "F", "false", "FALSE", "False"})
 
 
 class FlagError(ValueError):
-    """An unknown flag or a bad value; the text is the one line for stderr."""
+    """An unknown flag or a bad value. The message is one line, ready to be printed on stderr."""
 
 
 class HelpWanted(Exception):

@@ -45,7 +45,10 @@ _WORKLOADS: tuple[type[Object], ...] = (ReplicationController, ReplicaSet, State
 
 
 def gates_of(options: Options, git_version: str) -> FeatureGates:
-    """The gates for a server of this version ("v1.36.1"). ValueError if it is no version."""
+    """Return the feature gates for an API server with this `git_version`, such as "v1.36.1".
+
+    Raises ValueError if the version cannot be parsed.
+    """
     numbers = git_version.removeprefix("v").split(".")
     minor = server_minor({"minor": numbers[1] if len(numbers) > 1 else ""})
     return FeatureGates(dict(options.feature_gates), minor)
@@ -81,9 +84,10 @@ def allowed(kinds: Iterable[type[Object]], gates: FeatureGates) -> tuple[type[Ob
 
 
 def gangs_from(options: Options, member: Member | None = None) -> tuple[str, ...]:
-    """Return the sources of derived gangs (`--gangs-from`), or none under hash sharding.
+    """Return the sources of derived gangs (`--gangs-from`), or none if several schedulers divide the jobs by a hash.
 
-    Sharded schedulers divide pods by their direct owners, which would split the gang of a JobSet.
+    `member` is set in that case. These schedulers assign each pod by its direct owner, so the Jobs of one JobSet would
+    go to different schedulers, and none would see the whole gang.
     """
     return options.gangs_from if member is None else ()
 
@@ -155,8 +159,9 @@ def io_settings_of(options: Options, member: Member | None = None) -> IOSettings
 def lease_of(options: Options, member: Member | None = None) -> LeaseSettings | None:
     """Return the settings of the leader lease, or None if no lease is needed.
 
-    Under hash sharding, each scheduler has a lease of its own. The lease is needed even without leader election. If the
-    scheduler's node is cut off, a second pod of the same name may start while the first pod still runs.
+    `member` is set if several schedulers divide the cluster by a hash. Each of them then has a lease of its own, even
+    without `--leader-elect`. If a scheduler's node is cut off, a second pod of the same name may start while the first
+    still runs, and the lease keeps them from both scheduling.
     """
     if not options.leader_elect and member is None:
         return None

@@ -1,4 +1,4 @@
-"""What `--page-address` serves: the files of the page, and the answers that it asks for."""
+"""The routes of `--page-address`: the static files of the web page, and the JSON API that the page calls."""
 
 import asyncio
 from collections.abc import Callable, Mapping

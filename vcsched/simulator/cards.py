@@ -28,7 +28,10 @@ class CardObjects(DeviceObjects):
         slots: int = 10,
         mig: bool = False,
     ) -> Obj:
-        """Register vGPU cards with the ids `GPU-<node>-0` and so on; `memory` is the memory of each card, in MiB."""
+        """Register vGPU cards on a node, with the ids `GPU-<node>-0` and so on.
+
+        `memory` is the memory of each card, in MiB. `slots` is the number of pods that can share one card.
+        """
         name, mode = node["metadata"]["name"], "mig" if mig else "hami-core"
         text = "".join(f"GPU-{name}-{index},{slots},{memory},NVIDIA-{model},true,{mode}:" for index in range(count))
         amounts = {keys.VGPU_NUMBER: count * slots, keys.VGPU_MEMORY: count * memory, keys.VGPU_CORES: count * 100}
@@ -48,9 +51,9 @@ class CardObjects(DeviceObjects):
         numa: Sequence[int] = (),
         networks: Sequence[int] = (),
     ) -> Obj:
-        """Register Ascend cards of HAMi with the ids `NPU-<node>-0` and so on.
+        """Register Ascend cards of HAMi on a node, with the ids `NPU-<node>-0` and so on.
 
-        `numa` and `networks` have one entry for each card.
+        `numa` gives the NUMA node of each card, and `networks` its network id.
         """
         cards = []
         for index in range(count):

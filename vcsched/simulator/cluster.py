@@ -52,7 +52,7 @@ class Settings:
 
 
 class Simulation:
-    """All parts of the simulator, connected; create and use it on one event loop."""
+    """The simulator's store, HTTP API, kubelet and controllers, wired together. Create and use it on one event loop."""
 
     def __init__(self, settings: Settings, objects: Iterable[Obj] = ()) -> None:
         self.settings = settings
@@ -80,7 +80,7 @@ class Simulation:
             self.registry.load(obj)
 
     async def start(self) -> None:
-        """Listen. OSError if the address is taken."""
+        """Start listening, and start the simulated kubelet and controllers. Raises OSError if the address is taken."""
         loop = asyncio.get_running_loop()
 
         def request(message: Any, payload: Any, protocol: Any, writer: Any, task: Any) -> web.BaseRequest:
@@ -92,7 +92,7 @@ class Simulation:
         self._tasks = [asyncio.create_task(part.run()) for part in self.stand_ins]
 
     async def stop(self) -> None:
-        """Close the address and all connections."""
+        """Stop listening, close all connections, and stop the simulated kubelet and controllers."""
         for task in self._tasks:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
@@ -223,7 +223,7 @@ class ApiServer(Address):
         return self.call(read)
 
     def create(self, obj: Obj) -> Obj:
-        """Create an object by the API's rules and return it."""
+        """Create an object as a POST would, with defaults and a new uid, and return the stored object."""
         resource = self.call(lambda simulation: simulation.registry.by_kind[obj["apiVersion"], obj["kind"]])
         home = obj["metadata"].get("namespace", "default") if resource.namespaced else ""
         return self.call(lambda simulation: simulation.registry.create(resource, home, obj).obj)

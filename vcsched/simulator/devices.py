@@ -61,8 +61,8 @@ class DeviceObjects(StorageObjects):
     ) -> Obj:
         """Add a ResourceSlice for a pool of `count` devices, named `gpu-0`, `gpu-1` and so on.
 
-        Each device has the attributes `index` and `uuid`, and the raw `fields`. By default, the pool is named after
-        `node`. If `node` is "", all nodes can use the pool.
+        Each device has the attributes `index` and `uuid`, besides those in `attributes`. `fields` are further API
+        fields for each device. By default, the pool is named after `node`. If `node` is "", all nodes can use the pool.
         """
         pool, listed = pool or node or "network", []
         for index in range(count):

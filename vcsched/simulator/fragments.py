@@ -86,7 +86,7 @@ def quantity(amount: Amount) -> str:
 
 
 def number(amount: Amount) -> Decimal:
-    """The amount in base units (cores, bytes, counts). ValueError for a text that is no quantity."""
+    """Return an amount in base units: cores, bytes or a count. Raises ValueError for a text that is not a quantity."""
     if not isinstance(amount, str):
         return Decimal(str(amount))
     digits = amount.rstrip("".join(set("".join(_SUFFIXES))))
@@ -202,7 +202,7 @@ def pod_spec(options: PodOptions, scheduler: str, own_labels: Mapping[str, str])
 
 
 def pod_annotations(options: PodOptions) -> dict[str, str]:
-    """The annotations of a pod, those for the kubelet stand-in included."""
+    """Return a pod's annotations, including those that tell the simulated kubelet when and how the pod ends."""
     made = dict(options.get("annotations", {}))
     if (seconds := options.get("run_seconds")) is not None:
         made[RUN_SECONDS] = f"{seconds:g}"
@@ -212,7 +212,7 @@ def pod_annotations(options: PodOptions) -> dict[str, str]:
 
 
 def claim_spec(options: ClaimOptions) -> Obj:
-    """A fresh `spec` of a claim that is not bound."""
+    """Return a new `spec` for an unbound PersistentVolumeClaim."""
     spec: Obj = {
         "accessModes": list(options.get("modes", ["ReadWriteOnce"])),
         "resources": {"requests": {"storage": quantity(options.get("size", "1Gi"))}},

@@ -36,7 +36,10 @@ def group_spec(
     min_resources: Literal["auto"] | Mapping[str, Amount] | None,
     roles: Mapping[str, int | Role],
 ) -> Obj:
-    """Return the `spec` of a PodGroup for pods with these options. `World.gang` describes the other arguments."""
+    """Return the `spec` of a PodGroup. `members` has the options of each of its pods.
+
+    `World.gang` describes the other arguments.
+    """
     least = len(members) if min_member is None else min_member
     spec: Obj = {"minMember": least}
     minima = {name: part.min_member for name, part in roles.items() if isinstance(part, Role)}

@@ -31,7 +31,7 @@ class Mint:
         self.stamp = self._now.strftime("%Y-%m-%dT%H:%M:%SZ")
 
     def uid(self, kind: str, namespace: str, name: str) -> str:
-        """A uid for the next object of this kind and name."""
+        """Return a deterministic uid for a new object. Each call with the same kind and name gives another one."""
         key = f"{kind}/{namespace}/{name}"
         times = self._made.get(key, 0)
         self._made[key] = times + 1

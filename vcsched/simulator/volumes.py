@@ -31,7 +31,7 @@ class StorageObjects(ClusterObjects):
     ) -> Obj:
         """Add a StorageClass.
 
-        `binding="Immediate"` does not wait for a pod, and `zones` limits where its volumes may be.
+        `binding` is its `volumeBindingMode`. `zones`, if given, limits the zones in which its volumes are provisioned.
         """
         self._mint.tick()
         made = self._object("storage.k8s.io/v1", "StorageClass", name, None)

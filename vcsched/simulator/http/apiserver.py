@@ -1,8 +1,8 @@
-"""The HTTP side of the simulator: requests to registry calls, objects to answers.
+"""The HTTP layer of the simulator: it turns requests into calls of the `Registry`, and the results into responses.
 
-One handler serves every path, without a router or middlewares: tests and benchmarks bind many pods, and the simulator
-competes with the scheduler for CPU time. It speaks JSON only. Server-side apply is answered with 415, for which kubectl
-prints an explanation.
+One handler serves every path, without a router or middlewares. That saves CPU time, for which the simulator competes
+with the scheduler when tests and benchmarks bind many pods. Responses are always JSON. Server-side apply is answered
+with 415, for which kubectl prints an explanation.
 """
 
 import asyncio
@@ -215,7 +215,7 @@ class Api:
         raise ApiError(404, f"there is no {path}; see vcsched/simulator/http/apiserver.py")
 
     def compact(self) -> None:
-        """Forget all history: old watch versions and continue tokens are answered 410 from now on."""
+        """Simulate an etcd compaction: old resource versions and continue tokens get 410 from now on."""
         self._lists.forget()
         for table in self._store.tables():
             table.compact()

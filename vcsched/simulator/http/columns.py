@@ -1,7 +1,4 @@
-"""The columns of `kubectl get`: kubectl's usual ones, for custom resources those of their CRD.
-
-A column is a name, a priority (1 is shown by `-o wide` only) and a function from the object to the cell.
-"""
+"""The columns that `kubectl get` prints: the usual ones for built-in kinds, and a CRD's own for its objects."""
 
 import re
 import time
@@ -14,7 +11,7 @@ from vcsched.simulator.storage.store import Obj
 
 
 class Cell(NamedTuple):
-    """A column of a table."""
+    """A column of `kubectl get`. `of(obj)` returns an object's value in it. Only `-o wide` shows a `wide` column."""
 
     name: str
     of: Callable[[Obj], Any]
@@ -23,7 +20,7 @@ class Cell(NamedTuple):
 
 
 def columns(resource: Resource) -> list[Cell]:
-    """The columns of a kind, its name first."""
+    """Return the columns that `kubectl get` prints for a kind. The first is the object's name."""
     if resource.columns is not None:
         own = [
             Cell(column.name, _at(column.path, missing=None), column.wide, column.type)
@@ -41,7 +38,7 @@ def age(obj: Obj) -> str:
 
 
 def since(stamp: str | None) -> str:
-    """The time since a moment: "12s", "3m", "2d"."""
+    """Return the time since a timestamp as kubectl prints it, such as "12s", "3m" or "2d"."""
     if not stamp:
         return "<unknown>"
     seconds = max(int(time.time() - datetime.fromisoformat(stamp).timestamp()), 0)

@@ -1,7 +1,7 @@
-"""Discovery: which groups, versions and kinds there are, in the plain and the aggregated form.
+"""API discovery: which groups, versions and kinds the simulator serves, in the plain and the aggregated form.
 
-The OpenAPI documents carry the schemas of the project's CRDs only, for `kubectl explain`. Otherwise they tell kubectl
-that the server supports `fieldValidation`, so that kubectl does not validate objects itself.
+The OpenAPI documents have schemas only for the project's CRDs, for `kubectl explain`. For all kinds they declare that
+the server supports `fieldValidation`, so that kubectl does not try to validate objects itself.
 """
 
 from collections.abc import Iterable
@@ -37,9 +37,10 @@ VERSION = {
 
 
 def document(path: str, accept: str, custom: tuple[Resource, ...] = ()) -> tuple[Any, str] | None:
-    """Return the discovery, health or OpenAPI document at a path with its content type, or None.
+    """Return the discovery, health or OpenAPI document at a path, as (document, content type), or None.
 
-    A document is a JSON value, or else text or bytes that are to be sent unchanged.
+    A document is a JSON value, or else text or bytes that are to be sent unchanged. `custom` has the kinds of the CRDs
+    that users have created.
     """
     if path in ("/healthz", "/livez", "/readyz"):
         return "ok", "text/plain"

@@ -1,7 +1,7 @@
-"""Lists: whole or in pages. All pages of a list show the state at the time of its first page, as with etcd.
+"""Answers list requests, whole or in pages.
 
-A page's continue token names a snapshot kept in memory; the oldest ones are dropped, and a token of a dropped
-snapshot is answered 410, as after a compaction.
+As with etcd, all pages of a list show the state at the time of its first page. A continue token names a snapshot that
+is kept in memory. The oldest snapshots are dropped, and their tokens then get 410, as after a compaction.
 """
 
 import base64
@@ -35,7 +35,11 @@ class Lists:
         self._last = 0
 
     def page(self, resource: Resource, namespace: str, test: Test | None, limit: int = 0, token: str = "") -> Page:
-        """Return one page of a list, or the whole list if `limit` is 0. Raises ApiError 410 if `token` has expired."""
+        """Return one page of a list, or the whole list if `limit` is 0.
+
+        `test` is the request's label and field selector, as a predicate. `token` is the continue token. Raises ApiError
+        410 if it has expired.
+        """
         if token:
             number, start = self._read(token)
             rv, versions = self._snapshots[number]

@@ -1,8 +1,8 @@
-"""The three patch formats: JSON patch (RFC 6902), JSON merge patch (RFC 7386), Kubernetes' strategic merge.
+"""The three patch formats: JSON patch (RFC 6902), JSON merge patch (RFC 7386), and Kubernetes' strategic merge patch.
 
-Pure functions: they return a new object and leave the given one as it is. Strategic merge knows the merge
-keys of the lists that the scheduler, kubectl and the stand-ins touch; every other list is replaced whole, as
-lists without a patch strategy are.
+The functions return a new object and leave the given one as it is. The strategic merge knows the merge keys only of the
+lists that the scheduler, kubectl and the simulated controllers patch. Any other list is replaced whole, as Kubernetes
+does with lists that have no patch strategy.
 """
 
 from typing import Any

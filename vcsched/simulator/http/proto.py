@@ -1,8 +1,8 @@
-r"""Bodies in Kubernetes' protobuf form, which kubectl's typed commands send (`create namespace`, `drain`).
+r"""Decodes the protobuf request bodies that some kubectl commands send, such as `create namespace` and `drain`.
 
-Everything else speaks JSON, and so do all answers. A body is the magic `k8s\0` and an `Unknown` message with the kind's
-name and its own message. The kinds below are the ones that those commands send; the field numbers are those of the
-published `generated.proto` files.
+All other requests, and all responses, are JSON. A body is the prefix `k8s\0` and an `Unknown` message, which wraps the
+kind's name and the encoded object. Only the kinds that those commands send are known. The field numbers come from
+Kubernetes' `generated.proto` files.
 """
 
 import base64

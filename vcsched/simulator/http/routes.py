@@ -1,4 +1,4 @@
-"""From a request's path to what it means: which kind, which object, which subresource."""
+"""Parses a request's path into the kind, the object and the subresource that it names."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -37,7 +37,7 @@ class Route:
 
 
 def split(raw_path: str) -> tuple[str, dict[str, str]]:
-    """Path and query of a request line."""
+    """Split a request's URL into its decoded path and its query parameters."""
     path, mark, query = raw_path.partition("?")
     if "%" in path:
         path = unquote(path)
@@ -45,7 +45,10 @@ def split(raw_path: str) -> tuple[str, dict[str, str]]:
 
 
 def route(path: str, query: dict[str, str], served: Mapping[tuple[str, str, str], Resource] = BY_PLURAL) -> Route:
-    """The route of a path under /api or /apis. ApiError 404 for what is not served."""
+    """Return the kind, object and subresource that a path under /api or /apis names.
+
+    Raises ApiError 404 if it is not served.
+    """
     parts = path.strip("/").split("/")
     if parts[0] == "api" and len(parts) > 2:
         group, version, rest = "", parts[1], parts[2:]

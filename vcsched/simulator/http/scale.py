@@ -1,4 +1,4 @@
-"""The scale subresource: `spec.replicas` of a set seen as an `autoscaling/v1` Scale, for `kubectl scale`."""
+"""The scale subresource, for `kubectl scale`. It shows a workload's `spec.replicas` as an `autoscaling/v1` Scale."""
 
 from collections.abc import Callable
 
@@ -6,7 +6,7 @@ from vcsched.simulator.storage.store import Obj
 
 
 def of(owner: Obj) -> Obj:
-    """The Scale of a ReplicaSet or StatefulSet."""
+    """Return the Scale object of a Deployment, ReplicaSet or StatefulSet."""
     meta = owner["metadata"]
     fields = ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")
     labels = owner["spec"].get("selector", {}).get("matchLabels", {})

@@ -1,4 +1,4 @@
-"""Tables: what `kubectl get` prints; `columns` says which columns a kind has."""
+"""Builds the `Table` responses that `kubectl get` prints. The module `columns` says which columns a kind has."""
 
 from collections.abc import Callable
 

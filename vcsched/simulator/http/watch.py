@@ -1,9 +1,8 @@
-"""Watches: the changes of a kind as a stream of lines, from a version on.
+"""Serves watches: the changes of a kind since a resource version, as a stream of JSON lines.
 
-A stream holds no queue of its own. It remembers the last version it sent and reads the store's history, so a slow
-reader costs no memory. If it falls too far behind, it gets 410, as from the real server. The lines are the encoded
-bytes from the store. With a selector, an object that starts to match is sent as ADDED, and an object that stops
-matching as DELETED.
+A stream has no buffer of its own. It remembers the last version that it sent and reads on from the store's history, so
+a slow client costs no memory. A client that falls too far behind gets 410, as from the real server. With a selector, an
+object that starts to match is sent as ADDED, and an object that stops matching as DELETED.
 """
 
 import asyncio
@@ -29,7 +28,11 @@ Render = Callable[[Obj], Obj]
 
 
 class Stream:
-    """One open watch. `render` turns objects into table rows for clients that asked for those."""
+    """One open watch.
+
+    `test` is its label and field selector, as a predicate. `render` turns an object into a `Table`, if the client asked
+    for tables.
+    """
 
     def __init__(
         self, store: Store, faults: Faults, route: Route, test: Test | None, render: Render | None = None

@@ -84,7 +84,10 @@ def _misshapen(resource: Resource, obj: Obj, why: str) -> ApiError:
 
 
 def on_create(store: Store, resource: Resource, obj: Obj, now: str) -> None:
-    """Complete a new object in place."""
+    """Fill in what the API server adds to a new object, such as defaults and the initial status.
+
+    `obj` is changed in place.
+    """
     match resource.table:
         case "pods":
             _new_pod(store, obj, now)

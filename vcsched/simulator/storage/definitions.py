@@ -25,9 +25,9 @@ def definitions() -> tuple[Obj, ...]:
 
 
 def defaults_of(schema: Obj) -> Obj:
-    """Return a schema reduced to the fields that have defaults, and their parents.
+    """Return a copy of a CRD's schema that has only the fields with defaults, and their parents.
 
-    A write then need not visit the other fields.
+    `fill_defaults` runs for every write, and is faster with this smaller schema.
     """
     found = {"default": schema["default"]} if "default" in schema else {}
     fields = {name: inner for name, field in schema.get("properties", {}).items() if (inner := defaults_of(field))}

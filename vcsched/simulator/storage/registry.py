@@ -1,7 +1,8 @@
-"""The rules of writing: what a create, update, patch, delete or bind does to the stored objects.
+"""The Kubernetes API's rules for writes: what a create, update, patch, delete or bind does to the stored objects.
 
-Optimistic concurrency, uids and generations, the status subresource, graceful deletion, finalizers, bindings. The
-HTTP side (`apiserver`) only translates requests; the stand-ins (`kubelet`, `replicas`) also write with it.
+They cover optimistic concurrency, uids and generations, the status subresource, graceful deletion, finalizers and
+bindings. The HTTP layer (`apiserver`) only translates requests into calls of the `Registry`. The simulated kubelet and
+controllers call it directly.
 """
 
 import random
@@ -65,7 +66,7 @@ class Registry:
             self.by_plural = BY_PLURAL | {(each.group, each.version, each.plural): each for each in self.custom}
 
     def now(self) -> str:
-        """The present second as Kubernetes writes it."""
+        """Return the current time as a Kubernetes timestamp, in whole seconds."""
         second = int(self._clock())
         if second != self._second:
             self._second = second
@@ -108,7 +109,10 @@ class Registry:
         return self.store.put(table, key_of(meta.get("namespace", ""), meta["name"]), obj)
 
     def create(self, resource: Resource, namespace: str, obj: Obj, *, dry_run: bool = False) -> Version:
-        """Store a new object; the registry keeps `obj` and may change it."""
+        """Create an object as a POST does, and return the stored version.
+
+        `obj` itself is changed and stored, not a copy.
+        """
         meta = obj.get("metadata") if isinstance(obj, dict) else None
         if not isinstance(meta, dict):
             raise ApiError(400, f"{resource.kind} without metadata: give metadata.name or metadata.generateName")
@@ -308,5 +312,5 @@ def _kept(was: Obj) -> dict[str, Any]:
 
 
 def stamp_of(seconds: float) -> str:
-    """Seconds since the epoch as Kubernetes writes them."""
+    """Return a unix time as a Kubernetes timestamp, such as "2026-01-01T00:00:00Z"."""
     return (datetime.fromtimestamp(0, UTC) + timedelta(seconds=int(seconds))).strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -55,7 +55,7 @@ class Resource:
 
     @property
     def singular(self) -> str:
-        """The name kubectl prints."""
+        """The resource's singular name, such as "pod"."""
         return self.kind.lower()
 
 
@@ -113,7 +113,10 @@ _BUILT_IN: tuple[Resource, ...] = (
 
 
 def _resource(spec: Obj, version: Obj) -> Resource:
-    """Return one version of a CustomResourceDefinition, without its columns and defaults."""
+    """Return the `Resource` for one `version` of the CustomResourceDefinition with this `spec`.
+
+    It has only the column AGE, and no defaults.
+    """
     names = spec.get("names") or {}
     return Resource(
         str(spec.get("group", "")),
@@ -128,7 +131,7 @@ def _resource(spec: Obj, version: Obj) -> Resource:
 
 
 def _installed() -> Iterator[Resource]:
-    """Yield the kinds of `deploy/first`."""
+    """Yield a `Resource` for each version of the project's own CRDs, which are in `deploy/first`."""
     for definition in definitions():
         for version in definition["spec"]["versions"]:
             columns = tuple(

@@ -1,6 +1,6 @@
-"""Label and field selectors as they stand in a query string, turned into a test on objects.
+"""Turns the label and field selectors of a query string into a predicate on objects.
 
-Field selectors accept any path; the real server knows a few per kind. A field that is absent counts as "".
+A field selector may name any path, whereas the real server accepts only a few per kind. An absent field counts as "".
 """
 
 from collections.abc import Callable

@@ -54,7 +54,7 @@ class Change:
 
     @property
     def frame(self) -> bytes:
-        """The line of a watch stream; built once, when the first watcher wants it."""
+        """The event as one encoded line of a watch stream. It is built on first use, and shared by all watches."""
         if not self._frame:
             self._frame = b'{"type":"%s","object":%s}\n' % (self.type.encode(), self.version.body)
         return self._frame
@@ -92,7 +92,7 @@ class Table:
             self._drop(len(self._numbers))
 
     def add(self, change: Change) -> None:
-        """Append to the history and wake the watchers."""
+        """Append a change to the table's history, and wake the watches that wait for one."""
         self._changes.append(change)
         self._numbers.append(change.version.rv)
         if len(self._changes) > 2 * self._limit:

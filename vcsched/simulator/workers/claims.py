@@ -12,9 +12,10 @@ CLAIMS = BY_PLURAL["", "v1", "persistentvolumeclaims"]
 
 
 def add_templates(registry: Registry, home: str, pod: Obj, templates: Iterable[Obj]) -> None:
-    """Give a new pod of a StatefulSet its claims `TEMPLATE-POD`.
+    """Add the claims from a StatefulSet's `volumeClaimTemplates` to a new pod, and create those that do not exist yet.
 
-    Claims of an earlier pod of the same name are reused.
+    Each claim is named `<template>-<pod>`, so a replacement pod gets the claims of its predecessor. `home` is the
+    namespace.
     """
     volumes = {volume["name"]: volume for volume in pod["spec"].get("volumes") or ()}
     for template in templates:

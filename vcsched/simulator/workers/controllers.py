@@ -19,7 +19,10 @@ logger = logging.getLogger(__name__)
 _TICK_S = 0.05
 
 Settle = Callable[[Registry, Obj, Callable[[], list[Obj]]], Obj]
-"""Reconciles an object and returns its new status. The last argument returns the objects that it owns."""
+"""A function that reconciles an object, such as a Job, and returns its new status.
+
+Its arguments are the registry, the object, and a function that returns the pods or ReplicaSets that the object owns.
+"""
 
 _KINDS: Mapping[Resource, Settle] = {
     BY_PLURAL["apps", "v1", "replicasets"]: replicas.settle,

@@ -20,7 +20,10 @@ _REVISION = "deployment.kubernetes.io/revision"
 
 
 def settle(registry: Registry, owner: Obj, owned: Callable[[], list[Obj]]) -> Obj:
-    """Give the ReplicaSet of the present template all replicas, and the others none."""
+    """Reconcile a Deployment and return its status.
+
+    The ReplicaSet of the current template gets all replicas, and older ReplicaSets are scaled to 0.
+    """
     meta, spec = owner["metadata"], owner["spec"]
     wanted, stamp = int(spec.get("replicas", 1)), revision(spec["template"])
     name = f"{meta['name']}-{stamp}"

@@ -31,10 +31,11 @@ _TRACKING = "batch.kubernetes.io/job-tracking"
 def settle(registry: Registry, owner: Obj, owned: Callable[[], list[Obj]]) -> Obj:
     """Reconcile a Job and return its status.
 
-    If some pods have ended, count them. Otherwise create and delete pods as needed. One call never does both, so that a
-    refused creation cannot lose a count. Counting a pod triggers the next call.
+    If some pods have ended, add them to the status and remove their finalizers, which triggers another call. Otherwise
+    create and delete pods as needed.
     """
     spec, status = owner["spec"], {"succeeded": 0, "failed": 0, **(owner.get("status") or {})}
+    # One call never both counts and creates pods: a refused creation raises, and the new counts would be lost.
     if ended := [pod for pod in owned() if is_tracked(pod) and _has_ended(registry, spec, pod)]:
         _count(spec, status, ended, registry.now())
         for pod in ended:
@@ -52,7 +53,7 @@ def is_tracked(pod: Obj) -> bool:
 
 
 def release_if_orphaned(registry: Registry, pod: Obj) -> None:
-    """Remove the finalizer from a pod that no Job will count."""
+    """Remove the Job tracking finalizer from a pod whose Job is gone or is being deleted."""
     meta, jobs = pod["metadata"], registry.store.table(JOBS.table).objects
     for owner in meta.get("ownerReferences") or ():
         job = jobs.get(key_of(meta["namespace"], owner["name"]))
@@ -121,7 +122,7 @@ def _is_overdue(spec: Obj, status: Obj, now: str) -> bool:
 def _scale(registry: Registry, owner: Obj, status: Obj, pods: list[Obj]) -> None:
     """Create or delete pods until a Job has as many live pods as it still needs.
 
-    If it needs none, mark the Job as Complete.
+    Mark the Job as Complete once enough pods have succeeded, or as Failed once its deadline has passed.
     """
     spec, home, now = owner["spec"], owner["metadata"]["namespace"], registry.now()
     live = list(filter(is_live, pods))

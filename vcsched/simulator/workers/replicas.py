@@ -1,7 +1,7 @@
-"""ReplicaSets: as many live pods as `spec.replicas` asks.
+"""The simulated ReplicaSet controller, which keeps `spec.replicas` pods alive.
 
-A pod that ended, was deleted or was evicted is replaced by one with another name. Nothing is adopted: only pods with a
-controller reference to the set count.
+A pod that ended, was deleted or was evicted is replaced by one with another name. Pods are never adopted by their
+labels: only those with an owner reference to the ReplicaSet count.
 """
 
 from collections.abc import Callable
@@ -14,7 +14,7 @@ _BURST = 500  # pods made for one set at a time; they are changes, so that the s
 
 
 def settle(registry: Registry, owner: Obj, owned: Callable[[], list[Obj]]) -> Obj:
-    """Make missing pods, delete surplus ones."""
+    """Reconcile a ReplicaSet and return its status: create the missing pods, and delete surplus ones."""
     live = list(filter(is_live, owned()))
     home, missing = owner["metadata"]["namespace"], int(owner["spec"].get("replicas", 1)) - len(live)
     for _ in range(min(missing, _BURST)):
@@ -32,5 +32,5 @@ def settle(registry: Registry, owner: Obj, owned: Callable[[], list[Obj]]) -> Ob
 
 
 def _readiness(pod: Obj) -> tuple[bool, bool]:
-    """The order in which surplus pods are deleted: those without a node first, then those that are not running yet."""
+    """Return the sort key for deleting surplus pods: first those without a node, then those not running yet."""
     return bool(pod["spec"].get("nodeName")), phase(pod) == "Running"

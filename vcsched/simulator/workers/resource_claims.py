@@ -1,6 +1,7 @@
-"""The stand-in for the resource claim controller: it creates claims from templates, and frees those of ended pods.
+"""The simulated resource claim controller: it creates claims from templates, and deallocates those of ended pods.
 
-It allocates nothing. A claim that a pod owns is deleted with the pod, like every owned object.
+It allocates no devices; that is the scheduler's job. A claim that a pod owns is deleted with the pod, like every owned
+object.
 """
 
 import asyncio
@@ -32,7 +33,7 @@ class ResourceClaims:
         registry.store.listeners.append(self._saw)
 
     async def run(self) -> None:
-        """Handle what has changed; runs until cancelled."""
+        """Reconcile the changed pods and claims in a loop, until cancelled."""
         while True:
             pods, self._dirty_pods = self._dirty_pods, {}
             claims, self._dirty_claims = self._dirty_claims, {}

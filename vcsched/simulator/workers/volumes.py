@@ -116,7 +116,7 @@ class Volumes:
             self._make_volume(key, claim, sort.obj, node)
 
     def _chosen(self, key: str, claim: Obj) -> Obj | None:
-        """The volume that names the claim, or that the claim names."""
+        """Return the volume that is pre-bound to a claim, by `claimRef` or `volumeName`, or None."""
         found = self._volumes.objects.get(self._volume_of.get(key) or claim["spec"].get("volumeName", ""))
         owner = found.obj["spec"].get("claimRef", {}) if found else {}
         uid = claim["metadata"]["uid"]  # a volume that was an earlier claim's of this name is not free again

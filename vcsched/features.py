@@ -1,6 +1,7 @@
-"""The table of resources and policies, and the function that builds a cache with them.
+"""The lists of all kinds of held resources and all policies, and the function that builds a cache with them.
 
-The cache calls both lists in the order given here. A new resource or policy is a module and a line in this file.
+The cache calls the entries of each list in the order given here. To add a held resource or a policy, write a module for
+it and list its class in this file.
 """
 
 import time

@@ -1,6 +1,6 @@
-"""The format versions of what vcsched writes. A document without `formatVersion` has format 1.
+"""The format versions of the documents that vcsched writes. A document without `formatVersion` has format 1.
 
-A version rises when an older reader would misread the document. Further keys alone do not raise it.
+A version is raised when an older vcsched would misread the document. Adding keys alone does not raise it.
 """
 
 ANSWER = 1
@@ -11,13 +11,16 @@ REPORT = 1
 RECORDING = 3
 """The format of recordings.
 
-Format 2 begins with a header, and adds HyperNodes, devices and derived gangs. Format 3 adds NUMA reports, and the
-claims that exist at the start with the devices of running pods.
+Format 2 begins with a header, and adds HyperNodes, devices and derived gangs. Format 3 adds NUMA reports. It also adds
+the claims that exist when the recording starts, which show the devices of the running pods.
 """
 
 
 def too_new(found: object, known: int) -> str:
-    """Return why a document with this format version cannot be read, or ""."""
+    """Return why a document with the format version `found` cannot be read, or "" if it can.
+
+    `known` is the newest version that this vcsched reads.
+    """
     if type(found) is int and 1 <= found <= known:
         return ""
     return f"it has format {found!r}, and this vcsched reads formats up to {known}; upgrade vcsched"

@@ -8,9 +8,9 @@ from contextlib import nullcontext
 from pathlib import Path
 
 MOST_BYTES = 64 << 20
-"""The limit of a manifest or a configuration."""
+"""The size limit for a manifest or a configuration file."""
 MOST_DATA_BYTES = 1 << 30
-"""The limit of a file that describes a whole cluster or its history."""
+"""The size limit for a file that describes a whole cluster or its history."""
 PACKED = (".gz", ".xz", ".bz2")
 _CHUNK = 1 << 20
 
@@ -37,8 +37,9 @@ def read_bytes(file: Path | str, most_bytes: int) -> bytes:
 def read_text(file: Path | str, most_bytes: int, errors: str = "strict") -> str:
     """Return the text of a file in UTF-8, UTF-16 or UTF-32. Raises `UnreadableError`.
 
-    A file with a suffix in `PACKED` is unpacked, and the limit applies before and after that. `errors` is as for
-    `bytes.decode`. No other encoding is tried, since a short text does not show its code page.
+    A file with a suffix in `PACKED` is decompressed, and `most_bytes` limits both its compressed and its decompressed
+    size. `errors` is as for `bytes.decode`. Legacy encodings such as Latin-1 are not tried, since they cannot be told
+    apart reliably.
     """
     data = read_bytes(file, most_bytes)
     if (suffix := Path(file).suffix.lower()) in PACKED:

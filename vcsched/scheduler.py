@@ -1,7 +1,7 @@
-"""The scheduler: a loaded configuration and the sessions that run under it.
+"""The scheduler, which builds the plugins and actions of a configuration and runs sessions with them.
 
-Plugin objects and search caches last as long as the configuration; `configure` replaces them between two sessions (spec
-02 §6.5). In a test, `drain` and `run_once` are a complete pass.
+Plugin objects and search caches last as long as the configuration. `configure` replaces them between two sessions
+(spec 02 §6.5). To run one complete pass in a test, call `cache.drain()` and then `Scheduler.run_once()`.
 """
 
 import logging
@@ -60,12 +60,18 @@ DEFAULT_SAMPLING = SamplingFlags()
 
 
 def _always(switch: str) -> bool:
-    """Return True for every switch. The automatic plugins use this, because the configuration does not list them."""
+    """Return True for every plugin switch, such as `enableJobOrder`.
+
+    The automatic plugins use this, because they have no entry in `scheduler.conf` that could set their switches.
+    """
     return True
 
 
 class Report(NamedTuple):
-    """What one session did. `error` is the type of an exception that ended one of its actions early."""
+    """What one session did: its duration, and how many pods it bound and evicted.
+
+    `error` is the type name of an exception that ended one of its actions early, or "".
+    """
 
     seconds: float
     bound: int
@@ -236,7 +242,10 @@ class Scheduler:
         return ssn
 
     def run_once(self) -> Report:
-        """Run one session: the actions in order, then the close. An exception ends its action, not the daemon."""
+        """Run one session: open it, run the configured actions in order, and close it.
+
+        An exception in an action is logged and ends only that action.
+        """
         start = time.perf_counter()
         cache = self.cache
         bound, evicted = cache.binder.sent, cache.evictor.sent

@@ -41,7 +41,7 @@ ROWS = {
         ),
         "shares.request_peaks.REMEMBERED_S": "Least time for which lost pods count for a queue's share in reclaim",
         "cache.writes.evictions._AFTER_REFUSAL": "Pause after the API server has refused an eviction",
-        "cache.writes.evictions._TRUCE": "Pause before a queue takes back what was reclaimed from it",
+        "cache.writes.evictions._RECLAIM_PAUSE": "Pause before a queue takes back what was reclaimed from it",
         "cache.writes.overtaken._BACK_OFF": "Pause in a job's evictions after another scheduler took what they freed",
         "cache.writes.evictor.FREED_FOR_S": "Time after an eviction in which a crashing preemptor keeps its resources",
     },

@@ -15,7 +15,7 @@ from vcsched.model.job import Job
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.task import Task
 from vcsched.model.waiting.notes import Invalid
-from vcsched.reporting.notices import HOLDS_S, INCOMPLETE_S
+from vcsched.reporting.notices import INCOMPLETE_S, NEW_REASON_DELAY_S
 
 
 class Moody(Plugin):
@@ -156,7 +156,7 @@ def test_pods_hear_of_a_missing_podgroup_also_when_their_queue_was_missing_befor
     world.delete(gang.group)
 
     world.session()
-    world.now += HOLDS_S
+    world.now += NEW_REASON_DELAY_S
     world.session()
 
     assert "PodGroup default/g does not exist" in world.marks()["default/g-0"].conditions[0].message

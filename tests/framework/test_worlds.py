@@ -29,7 +29,7 @@ from vcsched.kube.link import Bind, Evict
 from vcsched.model import readiness
 from vcsched.model.job import Job
 from vcsched.model.status import FAILED, SUCCEEDED, status_of
-from vcsched.reporting.notices import HOLDS_S
+from vcsched.reporting.notices import NEW_REASON_DELAY_S
 
 KINDS = ("Node", "Pod", "PodGroup", "Queue", "PriorityClass", "Service", "Namespace")
 
@@ -50,7 +50,7 @@ def come_to_rest(story: Story) -> None:
     it is told has held. Pods without a group have one that is never written: its phase may go on for a session more."""
     for _ in range(8):
         story.settle()
-        story.world.now += HOLDS_S
+        story.world.now += NEW_REASON_DELAY_S
         before, phases = len(story.writes), _phases(story)
         story.tell(("session",))
         if len(story.writes) == before and _phases(story) == phases:

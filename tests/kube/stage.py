@@ -9,14 +9,14 @@ from vcsched.kube.http.fence import Fence
 from vcsched.kube.http.login import Login
 from vcsched.kube.link import Link, Outbound, Wrote
 from vcsched.kube.objects import Object
-from vcsched.kube.settings import Pace, Patience
+from vcsched.kube.settings import Pace, WriteTimeouts
 from vcsched.kube.watch.known import Known
 from vcsched.kube.write.apply import Applier
 from vcsched.kube.write.events import Recorder
 from vcsched.kube.write.parallelism import Parallelism
 from vcsched.kube.write.writer import Writer
 
-QUICK = Patience(deadline_s=60.0, pause_s=0.01, pause_most_s=0.05, events_s=60.0)
+QUICK = WriteTimeouts(deadline_s=60.0, pause_s=0.01, pause_most_s=0.05, events_s=60.0)
 PACE = Pace(page=3, silence_s=60.0, absent_s=0.02, retry_s=0.01, retry_most_s=0.05)
 
 
@@ -25,7 +25,7 @@ class Stage:
 
     def __init__(
         self,
-        patience: Patience = QUICK,
+        patience: WriteTimeouts = QUICK,
         parallel: int = 32,
         try_s: float = 60.0,
         known: dict[type[Object], Known[Any]] | None = None,

@@ -16,7 +16,7 @@ from vcsched.kube.io import IO
 from vcsched.kube.link import Bind, Deleted, Link, Synced, Unreadable, Upsert, Wrote
 from vcsched.kube.objects import Node, Pod, PodGroup, Queue, Workload, key_of
 from vcsched.kube.process.parent import IOProcess
-from vcsched.kube.settings import IOSettings, LeaseSettings, Pace, Patience
+from vcsched.kube.settings import IOSettings, LeaseSettings, Pace, WriteTimeouts
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 
@@ -64,7 +64,7 @@ class Session:
 
 Side = IO | IOProcess
 Make = Callable[..., AbstractContextManager[tuple[Side, Session]]]
-PATIENCE = Patience(deadline_s=60.0, pause_s=0.02, pause_most_s=0.1, events_s=60.0)
+PATIENCE = WriteTimeouts(deadline_s=60.0, pause_s=0.02, pause_most_s=0.1, events_s=60.0)
 
 
 @contextlib.contextmanager

@@ -17,7 +17,7 @@ from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Message
 from vcsched.reporting import review
-from vcsched.reporting.notices import HOLDS_S
+from vcsched.reporting.notices import NEW_REASON_DELAY_S
 from vcsched.reporting.review import BATCH
 
 RESERVING = SHIPPED.replace("preempt, reclaim, ", "") + "  - {name: reservation, arguments: {after: 1m}}\n"
@@ -35,7 +35,7 @@ def on_pod(world, name="job-0"):
 
 def wait(world, steps=3):
     for _ in range(steps):
-        world.now += HOLDS_S
+        world.now += NEW_REASON_DELAY_S
         world.play()
 
 
@@ -288,7 +288,7 @@ def cordoned_with_backlog(jobs):
 def test_a_large_backlog_hears_of_a_cordon_at_one_batch_a_session():
     world, names = cordoned_with_backlog(3 * BATCH)
 
-    end = world.now + 2 * HOLDS_S + 4
+    end = world.now + 2 * NEW_REASON_DELAY_S + 4
     while world.now < end:
         world.now += 1
         world.session()
@@ -328,7 +328,7 @@ def test_a_new_code_reaches_a_large_backlog_within_seconds_when_only_pods_change
     assert told_of("capability", world, names) == 0
 
     world.running("fills-the-queue", on="a100", queue="team", requests={GPU: 8})
-    keep_busy(world, 2 * HOLDS_S + 4)
+    keep_busy(world, 2 * NEW_REASON_DELAY_S + 4)
 
     assert told_of("capability", world, names) == team
 
@@ -340,7 +340,7 @@ def test_a_new_code_does_not_wait_for_the_review_that_an_unrelated_node_has_caus
     world.node("unrelated", cpu=1, taints=[{"key": "other", "effect": "NoSchedule"}])
     keep_busy(world, 1)
     world.running("fills-the-queue", on="a100", queue="team", requests={GPU: 8})
-    keep_busy(world, 2 * HOLDS_S + 4)
+    keep_busy(world, 2 * NEW_REASON_DELAY_S + 4)
 
     assert told_of("capability", world, names) == 30
 
@@ -367,9 +367,9 @@ def test_a_backlog_hears_of_a_change_within_its_code_slowly_at_first_and_whole_o
     world.running("takes-the-cpus", on="h0", cpu=16)
     wait(world, 4)
 
-    assert 0 < told_of("lack free CPUs", world, names) <= review.JOBS_PER_S * 4 * HOLDS_S
+    assert 0 < told_of("lack free CPUs", world, names) <= review.JOBS_PER_S * 4 * NEW_REASON_DELAY_S
     wait(world, 9)
-    keep_busy(world, 2 * HOLDS_S)
+    keep_busy(world, 2 * NEW_REASON_DELAY_S)
     assert told_of("lack free CPUs", world, names) == 500
 
 

@@ -10,7 +10,7 @@ import pytest
 from tests.support.stories.story import Story
 from vcsched.conf.loader import BUILT_IN
 from vcsched.kube.link import Event
-from vcsched.reporting.notices import HOLDS_S, INCOMPLETE_S
+from vcsched.reporting.notices import INCOMPLETE_S, NEW_REASON_DELAY_S
 from vcsched.simulator.world import World
 
 Obj = dict[str, Any]
@@ -103,7 +103,7 @@ def test_everybody_is_told_the_present_obstacle(before: str, after: str) -> None
         if last:
             OBSTACLES[last][0](waiting, False)
         put_up(waiting, True)
-        waiting.wait(INCOMPLETE_S if name == "pods missing" else HOLDS_S)
+        waiting.wait(INCOMPLETE_S if name == "pods missing" else NEW_REASON_DELAY_S)
         assert sentence in all_agree(waiting.story)
 
 

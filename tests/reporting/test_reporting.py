@@ -9,7 +9,7 @@ from vcsched.conf.loader import BUILT_IN
 from vcsched.kube.link import Event, PodGroupStatus, PodStatus
 from vcsched.kube.write.bodies import podgroup_status
 from vcsched.model.waiting.blocked import RETRY_S
-from vcsched.reporting.notices import HOLDS_S, REPEAT_S
+from vcsched.reporting.notices import NEW_REASON_DELAY_S, REPEAT_S
 
 
 def news(world: SessionWorld) -> list[str]:
@@ -52,7 +52,7 @@ def waiting(world: SessionWorld) -> Any:
 def test_new_numbers_are_told_rarely_and_on_the_podgroup_only(waiting: SessionWorld) -> None:
     for number in range(5):
         waiting.node(f"more-{number}", cpu=1)
-        waiting.now += HOLDS_S
+        waiting.now += NEW_REASON_DELAY_S
         waiting.session()
     assert news(waiting) == []
 
@@ -68,7 +68,7 @@ def test_another_obstacle_is_told_when_it_has_held(waiting: SessionWorld) -> Non
     waiting.session()
     assert news(waiting) == []
 
-    waiting.now += HOLDS_S
+    waiting.now += NEW_REASON_DELAY_S
     waiting.session()  # nothing else has happened
     assert "Event on Pod" in news(waiting)
     assert "queue default is Closed" in waiting.why("waits")
@@ -79,7 +79,7 @@ def test_an_obstacle_that_goes_again_is_not_told(waiting: SessionWorld) -> None:
     for state in ("Closed", "Open") * 5:
         queue["status"] = {"state": state}
         waiting.upsert([queue])
-        waiting.now += HOLDS_S - 1
+        waiting.now += NEW_REASON_DELAY_S - 1
         waiting.session()
     assert news(waiting) == []
 
@@ -97,7 +97,7 @@ def test_a_pod_that_was_told_that_it_fits_hears_once_that_it_does_not() -> None:
     world.now += RETRY_S + 1
     world.session()
     assert news(world) == []
-    world.now += HOLDS_S
+    world.now += NEW_REASON_DELAY_S
     world.session()
     assert news(world) == ["Event on Pod", "PodStatus"]
 

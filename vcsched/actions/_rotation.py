@@ -18,7 +18,7 @@ import numpy as np
 from vcsched.columns.live import LiveQueue
 from vcsched.framework import orders
 from vcsched.framework.blocked_jobs import RetryCandidates
-from vcsched.shares.borrowing import borrows, end_turn
+from vcsched.shares.borrowing import borrows, note_borrowed
 
 if TYPE_CHECKING:
     from vcsched.columns.live import Waiting
@@ -136,7 +136,7 @@ class QueueRotation:
         If that job borrows, its queue comes last from now on among queues that tie in the queue order.
         """
         if self._borrows:
-            end_turn(self._ssn, queue)
+            note_borrowed(self._ssn, queue)
 
     def _begin_second_round(self) -> None:
         postponed, self._postponed, self._postpones = self._postponed, {}, False

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.actions.placement.eligibility import may_be_placed
 from vcsched.actions.placement.nominations import show_leaving
-from vcsched.actions.placement.pod_run import taking_rows
+from vcsched.actions.placement.pod_run import rows_accepting_binds
 from vcsched.cache.writes.refusing import RefusingNodes
 from vcsched.framework import orders
 from vcsched.framework.statement import Statement, bind_allocated, reopen_best_effort
@@ -75,7 +75,7 @@ class Backfill:
             return
         ask = ssn.search.ask(task)
         allowed = ssn.topology.nodes_for(task).rows
-        tried = taking_rows(ssn, job, allowed) if ssn.part(RefusingNodes) else allowed
+        tried = rows_accepting_binds(ssn, job, allowed) if ssn.part(RefusingNodes) else allowed
         rows = ssn.search.feasible(ask, room=False, rows=tried)
         row = ssn.search.best(ask, rows) if len(rows) else None
         if row is None:

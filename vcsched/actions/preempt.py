@@ -73,7 +73,7 @@ class Preempt:
         if search.skips_jobs and self._idle.repeats(ssn, lower_jobs.version):
             lower_jobs.keep_indexes()
             return
-        if ssn.topology.follows_gradients:  # Volcano's preempt skips a job with a network topology
+        if ssn.topology.uses_volcano_search:  # Volcano's preempt skips a job with a network topology
             classes = [jobs for jobs in classes if not has_network_topology(jobs[0])]
         grows = search.skips_jobs and not ssn.compat.reclaims_minimum_only
         could_help = search.could_help if search.skips_jobs else None

@@ -313,7 +313,7 @@ class SchedulerCache:
         self.binder.held_binds.advance()
         self.binder.node_locks.advance()
         self.binder.stalled.advance(self.steady())
-        self.evictor.partings.advance()
+        self.evictor.staggered.advance()
         self.cluster_state.held.recharge()  # of binds that were taken back
         self.outbox.flush()
 
@@ -351,7 +351,7 @@ class SchedulerCache:
 
     def finish(self) -> None:
         """Send the delayed evictions and all other queued writes, after the scheduler's last session."""
-        self.evictor.partings.finish()
+        self.evictor.staggered.finish()
         self.outbox.flush()
 
     # ------------------------------------------------------------------ sessions

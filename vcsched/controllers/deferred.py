@@ -29,7 +29,7 @@ from vcsched.controllers.objects import (
 )
 from vcsched.controllers.settings import Settings
 from vcsched.controllers.store import Index
-from vcsched.controllers.watches import Outlines, Reflection
+from vcsched.controllers.watches import PartialObjectWatch, Reflection
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
@@ -61,7 +61,7 @@ class DeferredJobs:
         self._cluster, self._settings, self._group_for = cluster, settings, group_for
         self._groups = cluster.stores[kinds.POD_GROUP]
         self._work = WorkQueue("deferred", self._reconcile)
-        self._jobs = Outlines(Object)
+        self._jobs = PartialObjectWatch(Object)
         self._jobs.store.subscribe(self._work.add_changed)
         self._namespaces = Index(self._jobs.store, namespace_of)
         self._turns = WorkQueue("deferred-quota", self._resume_in_turn)
@@ -76,7 +76,7 @@ class DeferredJobs:
 
     async def _watch_rules(self, resource: Resource) -> None:
         await self._has_quotas.wait()
-        rules = Outlines(Object)
+        rules = PartialObjectWatch(Object)
         rules.store.subscribe(self._room_changed)
         await Reflection(self._cluster.client, rules, resource, vital=False).run()
 

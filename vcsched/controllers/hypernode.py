@@ -13,7 +13,7 @@ from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.objects import INVALID_SPEC, Note, Obj, at, is_name, labels_of, name_of, picked
 from vcsched.controllers.pods import Pods
 from vcsched.controllers.settings import Settings
-from vcsched.controllers.watches import Outlines, Reflection
+from vcsched.controllers.watches import PartialObjectWatch, Reflection
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys, yaml_text
 from vcsched.kube.http.errors import ApiError
@@ -169,7 +169,7 @@ class HyperNodeController:
         self._hypernodes = cluster.stores[kinds.HYPER_NODE]
         self._work = WorkQueue("hypernode", self._reconcile)
         self._topologies: Topologies | None = None
-        self._outlines = Outlines(Node)
+        self._outlines = PartialObjectWatch(Node)
         self._reflection = Reflection(cluster.client, self._outlines)
         self._needs_nodes = asyncio.Event()
         self._matching: set[str] = set()  # HyperNodes whose count depends on the nodes

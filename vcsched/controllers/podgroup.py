@@ -38,7 +38,7 @@ from vcsched.controllers.objects import (
 )
 from vcsched.controllers.pods import Pods
 from vcsched.controllers.settings import Settings
-from vcsched.controllers.watches import Outlines, Reflection
+from vcsched.controllers.watches import PartialObjectWatch, Reflection
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys
 from vcsched.kube.generated_groups import SCALED_OWNERS, generated_name
@@ -215,14 +215,14 @@ class PodGroupController:
         self._work = WorkQueue("podgroup", self._reconcile)
         self._ungrouped: dict[str, _Ungrouped] = {}  # by UID
         self._members: dict[str, dict[str, _Ungrouped]] = {}  # the same by the key of their group
-        self._namespaces = Outlines(Namespace)
+        self._namespaces = PartialObjectWatch(Namespace)
         self._moved: dict[str, Obj] = {}  # key of the group -> its Job, which has named another queue
         self._needs_owners = asyncio.Event()
         self._needs_jobs = asyncio.Event()
         self._outlines = {
-            kinds.REPLICA_SET: Outlines(ReplicaSet),
-            kinds.STATEFUL_SET: Outlines(StatefulSet),
-            kinds.BATCH_JOB: Outlines(Object, of_jobs=True),
+            kinds.REPLICA_SET: PartialObjectWatch(ReplicaSet),
+            kinds.STATEFUL_SET: PartialObjectWatch(StatefulSet),
+            kinds.BATCH_JOB: PartialObjectWatch(Object, of_jobs=True),
         }
         for one in self._outlines.values():
             one.store.subscribe(self._owner_changed)

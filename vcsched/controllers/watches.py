@@ -135,7 +135,7 @@ _OUTLINE: msgspec.json.Decoder[Any] = msgspec.json.Decoder(_Outline)
 _JOB_OUTLINE: msgspec.json.Decoder[Any] = msgspec.json.Decoder(_JobOutline)
 
 
-class Outlines(Known[Any]):
+class PartialObjectWatch(Known[Any]):
     """Feeds a store with partial objects of one kind: names, labels, annotations, `spec.replicas` and `spec.suspend`.
 
     With `of_jobs`, conditions are read too, so that the store can compress the Jobs that have ended.

@@ -148,7 +148,7 @@ class Explained(Point[Callable[..., bool]]):
         """Whether every registered function has a `hint` function. If not, any change may end a refusal."""
         return all(entry.function in self._hints for entry in self.registered)
 
-    def speaker(self, *args: Any) -> Callable[[], str | Why] | None:
+    def explainer(self, *args: Any) -> Callable[[], str | Why] | None:
         """Ask the plugins with `args`, and return a function that gives the first refusing plugin's explanation.
 
         Return None if no plugin refuses, or if that plugin gives no explanations. The returned function may be called

@@ -93,7 +93,7 @@ class Refusals:
         """Record that the queue's share does not cover a task, unless the job has a refusal already."""
         if job.refusal is None and job.queue is not None:
             ssn = self._ssn
-            self.of_amounts(job, ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue))
+            self.of_amounts(job, ssn.allocatable.explainer(job.queue, task) or ssn.overused.explainer(job.queue))
 
     def by_topology(self, job: Job, why: Why) -> None:
         """Record that no topology domain takes a job."""

@@ -139,7 +139,7 @@ class Session(Points):
         self.limited.over_capabilities = self.diagnoser.over_capabilities
         self.reservations: Reservations = Reservations()  # the plugin `reservation` replaces them
         self.scale_ups: NodeScaling = NO_SCALING  # replaced on a cluster with an autoscaler
-        self.open_trials = 0  # while a trial is open, queue limits are checked separately from nodes
+        self.open_dry_runs = 0  # while a trial is open, queue limits are checked separately from nodes
         self.config_maps = cache.config_maps
         self.plugin_state = cache.plugin_state
         self._plugins = plugins
@@ -343,13 +343,13 @@ class Session(Points):
         """Return an empty statement, in which placements and evictions are committed or undone together."""
         return Statement(self)
 
-    def trial(self) -> Statement:
+    def dry_run(self) -> Statement:
         """Return an empty statement for a dry run.
 
         An ordinary statement's rollback records in `Task.attempt` where each pod would have fitted. This one's does
         not.
         """
-        return Statement(self, is_trial=True)
+        return Statement(self, is_dry_run=True)
 
     def valid(self, job: Job) -> bool:
         """Return whether the `job_valid` plugins accept a job, and store their objection in `Job.invalid`."""

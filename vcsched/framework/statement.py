@@ -57,13 +57,13 @@ class Ledgers:
 class Statement:
     """A list of tentative placements and evictions that are committed or undone together.
 
-    Set `is_trial` for a dry run. A rollback then does not record in `Task.attempt` where each pod would have fitted.
+    Set `is_dry_run` for a dry run. A rollback then does not record in `Task.attempt` where each pod would have fitted.
     """
 
-    def __init__(self, ssn: Session, *, is_trial: bool = False) -> None:
+    def __init__(self, ssn: Session, *, is_dry_run: bool = False) -> None:
         self._ssn = ssn
-        self._unevicts_to_running = ssn.compat.unevict_running and not is_trial
-        self._is_trial = is_trial
+        self._unevicts_to_running = ssn.compat.unevict_running and not is_dry_run
+        self._is_dry_run = is_dry_run
         self.ops: list[Op] = []
         self.beneficiary = ""  # key of the job that evictions are made for
 
@@ -161,7 +161,7 @@ class Statement:
         """
         while len(self.ops) > mark:
             op = self.ops.pop()
-            if op.kind != EVICT and not self._is_trial:
+            if op.kind != EVICT and not self._is_dry_run:
                 task: Task = op.task
                 task.attempt = Attempt(task.status, task.node, task.after_eviction)
             self._undo(op)

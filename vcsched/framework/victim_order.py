@@ -55,7 +55,7 @@ class VictimQueueOrder(Point[Callable[["Queue", "Queue", "Queue"], int]]):
         return 0
 
 
-def first_to_last(points: Points, preemptor: Task, victims: Collection[Task]) -> list[Task] | None:
+def sorted_victims(points: Points, preemptor: Task, victims: Collection[Task]) -> list[Task] | None:
     """Return the victims sorted in eviction order, or None if only pairwise comparison can order them."""
     home = preemptor.job.queue if preemptor.job is not None else None
     job_key, task_key = points.job_order.sort_key(), points.task_order.sort_key()
@@ -113,14 +113,14 @@ def _queues_in_order(points: Points, home: Queue, queues: list[Queue]) -> list[Q
     return found if len(found) == len(queues) else None
 
 
-def one_after_the_other(points: Points, preemptor: Task, victims: Sequence[Task]) -> Iterator[Task]:
+def in_live_order(points: Points, preemptor: Task, victims: Sequence[Task]) -> Iterator[Task]:
     """Yield the victims in eviction order, for a caller that evicts each one before it takes the next.
 
     An eviction changes shares, and can thus change the order of the remaining victims. The result follows such changes
     exactly as Volcano's heap does.
     """
     less = orders.victim_less(points, preemptor)
-    ordered = first_to_last(points, preemptor, victims) if len(victims) > 1 else None
+    ordered = sorted_victims(points, preemptor, victims) if len(victims) > 1 else None
     if ordered is None:
         waiting = LiveQueue(less, victims)
     else:

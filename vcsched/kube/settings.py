@@ -44,7 +44,7 @@ class Pace:
 
 
 @dataclass(frozen=True)
-class Patience:
+class WriteTimeouts:
     """The timeouts of the writer, in seconds: the deadline for a whole write, and the pauses between its tries.
 
     At shutdown, remaining Events are sent for at most `events_s` and then dropped, because the next leader is waiting
@@ -98,7 +98,7 @@ class IOSettings:
     lease: LeaseSettings | None = None
     member: Member | None = None  # needs a lease
     pace: Pace | None = None
-    patience: Patience | None = None
+    patience: WriteTimeouts | None = None
     log_level: int = logging.INFO
     gangs_from: tuple[str, ...] = ()  # "groups", "owners": which kinds of `kube.workloads` are watched
     workload_kinds: str = ""  # further ones, for `kube.workloads.described`

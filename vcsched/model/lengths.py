@@ -51,8 +51,8 @@ class Lengths:
 
     - `estimates`: the `runningEstimate` of each vcjob, by `scoped_uid`.
     - `last_charge`: a callback that returns the resources that a finished pod has freed.
-    - `credit_changes`: a counter that grows when a namespace's estimates stop or start being trusted, or when the time
-      limit of a running job changes.
+    - `estimate_changes`: a counter that grows when a namespace's estimates stop or start being trusted, or when the
+      time limit of a running job changes.
     - `finished`: the jobs that the last call of `observe` found finished.
     """
 
@@ -62,7 +62,7 @@ class Lengths:
         self._sorted: list[float] = []
         self._alike: OrderedDict[Form, deque[float]] = OrderedDict()
         self._no_credit: dict[str, float] = {}  # by namespace, the unix time at which it regains its credit
-        self.credit_changes = 0
+        self.estimate_changes = 0
         self.finished: list[Job] = []
 
     def observe(self, jobs: Iterable[Job], now: float, faults: ObjectFaults) -> None:
@@ -72,7 +72,7 @@ class Lengths:
         """
         for namespace in [namespace for namespace, until in self._no_credit.items() if until <= now]:
             del self._no_credit[namespace]
-            self.credit_changes += 1
+            self.estimate_changes += 1
         self.finished = []
         for job in jobs:
             if job.phase == "Running" and job.tasks and readiness.completed(job.counts) >= len(job.tasks):
@@ -109,7 +109,7 @@ class Lengths:
             return
         if now - started > (estimate if strict else estimate * (1 + TOLERATED) + TOLERATED_S):
             if task.namespace not in self._no_credit:
-                self.credit_changes += 1
+                self.estimate_changes += 1
             self._no_credit[task.namespace] = now + NO_CREDIT_S
 
     def next_credit_at(self) -> float | None:

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 REPEAT_S = 600.0
 """The reason of a pending job is repeated after this time, with current numbers."""
 
-HOLDS_S = 5.0
+NEW_REASON_DELAY_S = 5.0
 """How long a job must have waited for a new reason before that reason replaces the reported one."""
 
 INCOMPLETE_S = 60.0
@@ -85,9 +85,9 @@ def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False
 def has_lasted(ssn: Session, job: Job, last: LastReport, found: Diagnosis, *, is_setback: bool = False) -> bool:
     """Return whether a job's new reason `found` has lasted long enough to replace the reported one, `last`. When the
     reason first appears, set a reminder for the end of that delay."""
-    holds_s = INCOMPLETE_S if found.code == codes.INCOMPLETE else HOLDS_S if last.obstacle else 0.0
+    holds_s = INCOMPLETE_S if found.code == codes.INCOMPLETE else NEW_REASON_DELAY_S if last.obstacle else 0.0
     if is_setback or (found.causes and found.causes[0].message in _CERTAIN):
-        holds_s = min(holds_s, HOLDS_S)
+        holds_s = min(holds_s, NEW_REASON_DELAY_S)
     if last.other != (key := found.key):
         last.other, last.since = key, ssn.steady
         if holds_s:
@@ -100,8 +100,8 @@ def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:
     `reason`.
 
     Autoscalers read the reason, so it must not flap. Volcano's reason `Schedulable`, which says that the pod itself
-    would fit, is kept until the pod has fitted no node for `HOLDS_S` seconds. A pod with any other reason never changes
-    to `Schedulable`.
+    would fit, is kept until the pod has fitted no node for `NEW_REASON_DELAY_S` seconds. A pod with any other reason
+    never changes to `Schedulable`.
     """
     marked: WrittenCondition | None = task.marked
     last = task.job.verdict if task.job is not None else None
@@ -112,9 +112,9 @@ def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:
     if marked.reason != REASON_SCHEDULABLE:
         return reason == REASON_SCHEDULABLE
     since = last.doubts.setdefault(task.uid, ssn.steady)
-    if ssn.steady - since >= HOLDS_S:
+    if ssn.steady - since >= NEW_REASON_DELAY_S:
         del last.doubts[task.uid]
         return False
     if since == ssn.steady:
-        ssn.reminders.add(since + HOLDS_S, task.job, last)  # type: ignore[arg-type]
+        ssn.reminders.add(since + NEW_REASON_DELAY_S, task.job, last)  # type: ignore[arg-type]
     return True

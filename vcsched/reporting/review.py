@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final
 from vcsched.cache.sums.withheld import Withheld
 from vcsched.model.object_faults import FAULTS
 from vcsched.model.waiting import codes
-from vcsched.reporting.notices import HOLDS_S, has_lasted
+from vcsched.reporting.notices import NEW_REASON_DELAY_S, has_lasted
 from vcsched.reporting.similar_jobs import Group, SimilarJobs, signature_of
 
 if TYPE_CHECKING:
@@ -46,7 +46,8 @@ changes in that way whenever pods end, and soon changes back.
 class Review:
     """Diagnoses waiting jobs again, a batch at a time, to find those whose reported reason is out of date.
 
-    Batches are `HOLDS_S` seconds apart. While urgent jobs keep showing new reasons, every session runs a batch.
+    Batches are `NEW_REASON_DELAY_S` seconds apart. While urgent jobs keep showing new reasons, every session runs a
+    batch.
     """
 
     def __init__(self) -> None:
@@ -70,7 +71,7 @@ class Review:
         if ssn.steady < self._next_at or not has_work:
             return
         earned = JOBS_PER_S * (ssn.steady - self._batch_at)
-        self._batch_at, self._next_at = ssn.steady, ssn.steady + HOLDS_S
+        self._batch_at, self._next_at = ssn.steady, ssn.steady + NEW_REASON_DELAY_S
         self._credit = min(float(BURST), self._credit + earned)
         self._schedule_reviews(ssn)
         for key in list(islice(chain(self._urgent, self._after_node), BATCH)):

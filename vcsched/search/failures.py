@@ -63,7 +63,7 @@ def openable(cluster_state: ClusterState, state: ShapeState) -> Openable:
     rows = np.flatnonzero(tolerable(cluster_state, state, room=False))
     accepted = ~state.node.refused
     is_closed_by_room = any(((kept.codes > UNSCHEDULABLE) & accepted).any() for kept in state.room.filters)
-    follows = not (state.live.looks_far or is_closed_by_room)
+    follows = not (state.live.depends_on_other_nodes or is_closed_by_room)
     return Openable(rows, state.node.changed if follows else -1)
 
 

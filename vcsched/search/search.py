@@ -144,7 +144,7 @@ class NodeSearch:
         The total scores of `rows` are updated only if `scored` is set. For a few rows this is cheaper than `state`.
         """
         state = self._states.get(ask.shape)
-        if state is None or not state.is_near():
+        if state is None or not state.can_update_single_rows():
             return self.state(ask)
         try:
             state.refresh_rows(ask, list(rows), scored=scored)
@@ -199,7 +199,7 @@ class NodeSearch:
             few = rows.tolist()
         state = self.state(ask) if few is None else self.state_at(ask, few)
         self.filtered_s.append(perf_counter() - began)
-        if rows is None and self._plain and not state.live.looks_far and not state.needs_candidates:
+        if rows is None and self._plain and not state.live.depends_on_other_nodes and not state.needs_candidates:
             if (best := state.best(ask, self._among_equals(ask))) >= 0 and failures.passes(state, best):
                 return Choice(best, True)
             if not np.count_nonzero(state.future_ok):
@@ -334,7 +334,7 @@ class NodeSearch:
 
     def _openable(self, ask: Ask) -> failures.Openable:
         state = self._states.get(ask.shape)
-        if state is None or not state.is_near():
+        if state is None or not state.can_update_single_rows():
             state = self.state(ask)
         if state.openable is None or state.openable.changed != state.node.changed:
             state = self.state(ask)

@@ -104,18 +104,18 @@ class ShapeState:
         if self.live.filters and self.live.refresh(ask, cluster_state):
             self.changed += 1
 
-    def is_near(self) -> bool:
+    def can_update_single_rows(self) -> bool:
         """Return whether single nodes can be updated with `refresh_rows`, without a full `refresh`.
 
         That requires that only free resources have changed since the last `refresh`, and that no filter or score makes
         one node's result depend on other nodes.
         """
-        if self.room.weighs_all or self.live.looks_far or self.n != self.cluster_state.nodes.n:
+        if self.room.weighs_all or self.live.depends_on_other_nodes or self.n != self.cluster_state.nodes.n:
             return False
         return self.node.is_current and not self.node.watches and self._node_changed == self.node.changed
 
     def refresh_rows(self, ask: Ask, rows: list[int], *, scored: bool) -> None:
-        """Bring some rows up to date, including their total scores if `scored`. Requires `is_near`."""
+        """Bring some rows up to date, including their total scores if `scored`. Requires `can_update_single_rows`."""
         for row in rows if self._room_at != self.cluster_state.room_log.position else ():
             takes = self._evaluate_room(ask, row)
             if scored:
@@ -279,7 +279,9 @@ class ShapeState:
         total = added_up(len(summary.idle_ok), [(s, s.contributions(by_sample=by_sample)) for s in self._kept])
         self._totals.set(total)
         self._rank(total)
-        self._picks = not (self.room.weighs_all or self.live.looks_far or self.needs_candidates or self.room.has_odd)
+        self._picks = not (
+            self.room.weighs_all or self.live.depends_on_other_nodes or self.needs_candidates or self.room.has_odd
+        )
 
     def _rank(self, total: FloatArray) -> None:
         """Rank the nodes in `tops` by their `total` scores. Nodes that cannot run the task now are left out."""

@@ -40,7 +40,7 @@ def heeds_groups(ssn: Session) -> bool:
     return "gangreclaim" in conf.actions or conf.arguments_of("reclaim").bool("wholeGangs", False)
 
 
-def end_turn(ssn: Session, borrower: Queue) -> None:
+def note_borrowed(ssn: Session, borrower: Queue) -> None:
     """Record that a queue has just borrowed, so that queues take turns at borrowing.
 
     The queue and each of its ancestors then come last among the queues with which they tie in the queue order.

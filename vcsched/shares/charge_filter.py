@@ -57,6 +57,6 @@ class ChargeFilter:
 
     def _allows(self, ask: Ask, request: Request | None) -> bool:
         task, ssn = ask.task, self._ssn
-        if request is None or ask.queue is None or task.node is not None or ssn.open_trials:
+        if request is None or ask.queue is None or task.node is not None or ssn.open_dry_runs:
             return True
         return ask_with(request, ssn.queue_shares.is_within_limit, ask.queue, task)

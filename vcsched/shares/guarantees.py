@@ -25,7 +25,7 @@ from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.demand import needs_of
 from vcsched.queues.reasons import dearest, guaranteed_away
 from vcsched.shares.reserved_idle import ReservedIdle
-from vcsched.shares.totals import left_by_others
+from vcsched.shares.totals import available_to_queues
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -92,7 +92,7 @@ class Guarantees:
         self._ssn, self._reserved, self._usages = ssn, ReservedIdle(ssn), {}
         if self.columns:
             ssn.preemptor_changed.add(plugin, self.set_preemptor)
-            total = np.array(left_by_others(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service
+            total = np.array(available_to_queues(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service
             self._total = ssn.part(Autoscaler).unbounded(total, but=ssn.part(Autoscaler).exhausted).tolist()
 
     def set_preemptor(self, job: Job | None) -> None:
@@ -134,7 +134,7 @@ class Guarantees:
           real reason and lets autoscalers see the task.
         """
         job, ssn = task.job, self._ssn
-        if not self.columns or job is None or ssn.open_trials or ssn.usable.is_unmet(queue, task):
+        if not self.columns or job is None or ssn.open_dry_runs or ssn.usable.is_unmet(queue, task):
             return []
         if (job.partially_bound and not job.is_whole()) or nominated_node_name(task):
             return []

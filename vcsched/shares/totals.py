@@ -16,7 +16,7 @@ def usable_total(ssn: Session) -> FloatArray:
     return total
 
 
-def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]:
+def available_to_queues(ssn: Session, held: list[float] | None = None) -> list[float]:
     """Return the resources that are available to the queues, by column.
 
     That is what the queues hold, plus the free resources that pods can use. So what pods outside any queue hold, such
@@ -33,7 +33,7 @@ def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]
     return [min(max(free + ours, 0.0), most) for free, ours, most in zip(future, held, total, strict=True)]
 
 
-def held_parts(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> FloatArray:
+def share_ratios(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> FloatArray:
     """Return the fraction of its share that each queue holds, by queue row, in the resource where that is highest."""
     parts = np.zeros_like(held)
     np.divide(held, deserved, out=parts, where=deserved >= tolerance[:, None])

@@ -127,7 +127,7 @@ class TypeFilter:
             amount = task.request.get(names[ssn.type_columns.base_of(column)])
             if not amount or not (column in undecided or self._limits[column, ask.queue.row] <= 0):
                 continue
-            if ssn.open_trials:
+            if ssn.open_dry_runs:
                 held = ssn.job_table.cells.charged[column][ask.job.row]
                 is_allowed = bool(held + amount <= self._limits[column, ask.queue.row])
             else:

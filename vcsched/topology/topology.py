@@ -70,7 +70,7 @@ class Topology:
         return bool(self.levels or self._ssn.cluster_state.domains.hypernodes)
 
     @property
-    def follows_gradients(self) -> bool:
+    def uses_volcano_search(self) -> bool:
         """Whether jobs with a `networkTopology` are placed by Volcano's search, instead of vcsched's own domain search.
 
         Volcano's search tries every domain in the lists ("gradients") that a plugin returns for the job. It is used
@@ -81,7 +81,11 @@ class Topology:
 
     def is_searched_as_in_volcano(self, job: Job) -> bool:
         """Return whether a job is placed by Volcano's search through the HyperNodes, and not by the gang placer."""
-        if not (job.policies or job.topology is not None) or not self.follows_gradients or self.layout(job) is not None:
+        if (
+            not (job.policies or job.topology is not None)
+            or not self.uses_volcano_search
+            or self.layout(job) is not None
+        ):
             return False
         if job.policies:
             return self._ssn.compat.volcano_topology or has_network_topology(job)
@@ -92,10 +96,11 @@ class Topology:
     def layout(self, job: Job) -> GangLayout | None:
         """Return the topology constraints that vcsched's own domain search enforces for a job.
 
-        Return None if the job has no effective constraint, or if Volcano's search places it (see `follows_gradients`).
+        Return None if the job has no effective constraint, or if Volcano's search places it (see
+        `uses_volcano_search`).
         """
         layout = self.request(job)
-        if layout is None or not layout.constrains or (self.follows_gradients and has_network_topology(job)):
+        if layout is None or not layout.constrains or (self.uses_volcano_search and has_network_topology(job)):
             return None
         return layout
 
@@ -241,10 +246,10 @@ class Topology:
         if not has_network_topology(job) or job in self._located:
             return
         tree, name = self.tree, ""
-        if self.follows_gradients:
+        if self.uses_volcano_search:
             self._located.add(job)
         for sub in job.subjobs.values():
-            counts = sub.topology is not None or not self.follows_gradients
+            counts = sub.topology is not None or not self.uses_volcano_search
             home = tree.containing(_rows(sub.tasks.values(), HOLDING)) if counts else None
             sub.allocated_hypernode = home.name if home is not None else ""
             name = tree.common_ancestor(name, sub.allocated_hypernode)

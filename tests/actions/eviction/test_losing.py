@@ -50,7 +50,7 @@ def test_sorted_victims_go_as_they_would_from_a_queue_that_compares(conf: str, s
     def order(*, sorts: bool) -> list[str]:
         """Every second one that comes goes."""
         queue = LiveQueue(orders.victim_less(ssn, preemptor), victims)
-        one_by_one = losing.one_after_the_other(ssn, preemptor, victims) if sorts else (queue.pop() for _ in victims)
+        one_by_one = losing.in_live_order(ssn, preemptor, victims) if sorts else (queue.pop() for _ in victims)
         statement, names = ssn.statement(), []
         for number, task in enumerate(one_by_one):
             names.append(task.name)

@@ -79,8 +79,8 @@ def test_a_queue_whose_claim_has_grown_takes_back_later_and_later(tmp_path: Path
     pauses = []
     for winner, loser in [(second, first), (first, second), (second, first)]:
         ledger.won(winner, loser, loser.queue_name, now=100.0)
-        truce = ledger.truce(winner, loser.queue_name)
-        assert truce is not None
-        pauses.append(truce.until - 100.0)
+        reclaim_pause = ledger.reclaim_pause(winner, loser.queue_name)
+        assert reclaim_pause is not None
+        pauses.append(reclaim_pause.until - 100.0)
 
     assert pauses == [60.0, 120.0, 240.0]

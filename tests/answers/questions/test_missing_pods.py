@@ -19,7 +19,7 @@ from vcsched.cli.when import _lines
 from vcsched.kube import keys
 from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.link import Evict, Wrote
-from vcsched.reporting.notices import HOLDS_S
+from vcsched.reporting.notices import NEW_REASON_DELAY_S
 from vcsched.simulator.minting import owner_reference
 from vcsched.simulator.storage.registry import stamp_of
 
@@ -127,7 +127,7 @@ def test_a_quota_that_refuses_the_other_pods_is_named(world, hard, used, said):
     world.create(*first)
 
     assert_all_say(world, f"1 of 2 pods of the gang exist; {said}")
-    world.now += HOLDS_S
+    world.now += NEW_REASON_DELAY_S
     world.session()
     (task,) = world.job("a").tasks.values()
     assert (task.marked is not None) == ("ResourceQuota" in said)

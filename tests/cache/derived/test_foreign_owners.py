@@ -6,7 +6,7 @@ from tests.support.workloads.dependent_jobs import ended, runs, submit
 from tests.support.workloads.operators import indexed, made, pod, template
 from vcsched.cache.gangs.job_states import state_of
 from vcsched.cache.gangs.pod_owners import stated
-from vcsched.cache.writes.evictions import EvictionLedger
+from vcsched.cache.writes.evictions import EvictionRecords
 from vcsched.kube.keys import AFTER, GROUP_NAME, KEEP_BROKEN_GANG, REPLACED_JOB
 from vcsched.simulator.storage.registry import stamp_of
 
@@ -83,9 +83,9 @@ def test_a_job_of_another_namespace_cannot_spoil_the_place_that_a_replacement_ta
 def test_the_pause_after_a_reclaim_does_not_protect_a_job_of_another_namespace(world):
     winner = submit(world, "winner")
     world.create(*claiming(winner))
-    ledger = EvictionLedger()
+    ledger = EvictionRecords()
 
     ledger.won(world.gang_of("winner-0"), None, "loser", world.now)
 
-    assert ledger.truce(world.gang_of("winner-0"), "loser") is not None
-    assert ledger.truce(world.job("copy", OTHER), "loser") is None
+    assert ledger.reclaim_pause(world.gang_of("winner-0"), "loser") is not None
+    assert ledger.reclaim_pause(world.job("copy", OTHER), "loser") is None

@@ -8,7 +8,7 @@ import pytest
 
 from tests.kube.stage import QUICK, Stage, pod_path, until
 from vcsched.kube.link import Bind, Condition, Evict
-from vcsched.kube.settings import Patience
+from vcsched.kube.settings import WriteTimeouts
 
 EVICTED = (Condition("Ready", "False", "Evict", "because"), Condition("DisruptionTarget", "True", "P", "m"))
 
@@ -110,7 +110,7 @@ async def test_a_refused_bind_is_final() -> None:
 
 
 async def test_a_write_ends_at_its_deadline() -> None:
-    async with Stage(patience=Patience(deadline_s=0.1, pause_s=0.02, pause_most_s=0.02)) as s:
+    async with Stage(patience=WriteTimeouts(deadline_s=0.1, pause_s=0.02, pause_most_s=0.02)) as s:
         s.pods("a")
         s.server.fail("POST", "/binding", 503, times=1000)
         results = await s.write(bind(1, "a"))
@@ -278,7 +278,7 @@ async def test_a_drain_that_takes_too_long_gives_up_what_waits() -> None:
 
 
 async def test_events_do_not_hold_up_the_end() -> None:
-    async with Stage(patience=Patience(events_s=0.05)) as s:
+    async with Stage(patience=WriteTimeouts(events_s=0.05)) as s:
         s.pods("a")
         held = asyncio.Event()
         s.server.fail("POST", "/events", 500, wait=held)

@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.actions.playing import LiveWorld
 from tests.support.actions.situations import HIERARCHICAL
-from vcsched.cache.writes.evictions import EvictionLedger
+from vcsched.cache.writes.evictions import EvictionRecords
 from vcsched.columns.space import CPU
 from vcsched.kube.keys import HIERARCHY, HIERARCHY_WEIGHTS
 from vcsched.plugins.drf.hierarchy import Hierarchy
@@ -158,8 +158,8 @@ def test_each_resource_is_divided_by_weight_from_the_root_down(seed: int) -> Non
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
 def test_every_branch_gets_its_part_and_then_nobody_goes(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """One queue holds all when the others come. No truce helps: the rule itself comes to an end."""
-    monkeypatch.setattr(EvictionLedger, "truce", lambda *_: None)
+    """One queue holds all when the others come. No pause helps: the rule itself comes to an end."""
+    monkeypatch.setattr(EvictionRecords, "reclaim_pause", lambda *_: None)
     rng = random.Random(seed)
     tree, ends = grown(rng)
     world = LiveWorld(HIERARCHICAL, leave_after=rng.randint(0, 2), made_after=rng.randint(0, 1))

@@ -13,7 +13,7 @@ from tests.support.oracle.model.resources import Resources, minimum_absent_unlim
 from tests.support.oracle.plugins.proportion import Proportion as Oracle
 from vcsched.columns.table import FloatArray
 from vcsched.plugins.proportion.deserved import Vessels, limits, water_fill
-from vcsched.shares.totals import held_parts
+from vcsched.shares.totals import share_ratios
 
 NAMES = ("cpu", "memory", "pods", "nvidia.com/gpu")
 TOLERANCE = np.full(len(NAMES), 0.1)
@@ -149,7 +149,7 @@ def test_the_share_is_that_of_the_resource_most_of_which_is_held() -> None:
     held = np.array([[4.0, 0.0, 3.0], [8.0, 0.0, 9.0], [0.0, 0.0, 9.0], [0.0, 0.0, 0.0]])
     due = np.array([[8.0, 0.0, 0.0], [10.0, 0.0, 0.0], [1.0, 0.0, 0.05], [0.0, 0.0, 0.0]])
 
-    assert held_parts(held, due, TOLERANCE).tolist() == [0.8, 0.0, 0.0]
+    assert share_ratios(held, due, TOLERANCE).tolist() == [0.8, 0.0, 0.0]
 
 
 AMOUNT = st.one_of(st.just(0), st.integers(0, 20), st.integers(0, 10**6)).map(float)

@@ -22,8 +22,8 @@ def world_with(*plugins: str, actions: str = "allocate", **settings: object) -> 
 
 def said(point: Explained, *args: object) -> str:
     """The sentence of the plugin that refuses; "" if none does, or it has none."""
-    speaker = point.speaker(*args)
-    why = speaker() if speaker is not None else ""
+    explainer = point.explainer(*args)
+    why = explainer() if explainer is not None else ""
     return why.sentence if isinstance(why, Why) else why
 
 

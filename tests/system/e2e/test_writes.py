@@ -32,7 +32,7 @@ from vcsched.kube.link import (
     Wrote,
 )
 from vcsched.kube.objects import scheduling
-from vcsched.kube.settings import Patience
+from vcsched.kube.settings import WriteTimeouts
 from vcsched.kube.write.apply import Applier
 from vcsched.kube.write.events import Recorder
 from vcsched.kube.write.writer import Writer
@@ -62,7 +62,7 @@ async def _write(kubeconfig: Path, messages: tuple[Outbound, ...]) -> list[Wrote
     client = Client(Login.load(str(kubeconfig)), fence=fence)
     await client.open()
     recorder = Recorder(client, "volcano")
-    writer = Writer(link, Applier(client, {}, recorder.record), recorder, fence, patience=Patience(events_s=60.0))
+    writer = Writer(link, Applier(client, {}, recorder.record), recorder, fence, patience=WriteTimeouts(events_s=60.0))
     try:
         link.send(messages)
         assert await writer.drain(60)

@@ -89,7 +89,7 @@ class Backtracking:
         first = {shape: number for number, shape in enumerate(slots)}
         tasks.sort(key=lambda task: (slots[task.shape], first[task.shape]))
 
-        statement = ssn.trial()
+        statement = ssn.dry_run()
         self._budget += 3 * len(tasks)
         self._missing = missing
         found = self._in_each_domain(job, tasks, statement)

@@ -34,7 +34,7 @@ class EqualPods:
         self.bound: DomainSlots = ssn.search.domain_slots(state, constraint.key)
         self.by_row: FloatArray = self.bound.by_row
         self.by_domain: FloatArray = self.bound.by_domain
-        self.looks_far = state.live.looks_far
+        self.depends_on_other_nodes = state.live.depends_on_other_nodes
         self.kept_by = ""  # the reason of a job filter that refuses a node with free slots
         for column in state.live.of_job:
             refused = ((column.codes != 0) & (self.by_row > 0)).nonzero()[0]
@@ -98,7 +98,7 @@ class Demand:
         key if a filter reads more than the node, as pod affinity does.
         """
         state = self._ssn.cluster_state
-        if not state.uses_caches or any(pods.looks_far for pods in self.shapes):
+        if not state.uses_caches or any(pods.depends_on_other_nodes for pods in self.shapes):
             return domain
         state.distinct.refresh(state.epoch)
         columns = [state.distinct.of[domain.rows].tolist()]

@@ -118,7 +118,7 @@ class DomainSearch:
             else:
                 statement.rollback()
         if pipelined is not None:
-            statement = self._ssn.trial()
+            statement = self._ssn.dry_run()
             return None if statement.replay(pipelined) else statement
         if self.miss is None and constraint.is_hard:
             self.miss = miss
@@ -174,7 +174,7 @@ class DomainSearch:
         Stop once `wanted` pods are placed and the job has its minimum. Return the statement, or None if too few pods
         fit.
         """
-        statement = self._ssn.trial()
+        statement = self._ssn.dry_run()
         waiting = deque([(each, tasks) for each in inner if (tasks := self._pending(each))])
         left = sum([len(tasks) for _, tasks in waiting])
         while waiting and len(statement.ops) + left >= wanted:

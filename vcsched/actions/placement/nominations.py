@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.actions.placement.fit import has_room, nominated_node, takes
 from vcsched.actions.placement.placer import GangPlacer
-from vcsched.actions.placement.pod_run import ALLOCATE_NOW, taking_rows
+from vcsched.actions.placement.pod_run import ALLOCATE_NOW, rows_accepting_binds
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.refusing import RefusingNodes
 from vcsched.columns.journal import EVICT, PIPELINE, UNDONE
@@ -173,7 +173,7 @@ def _move(ssn: Session, job: Job, statement: Statement) -> bool:
         return False
     if _may_take_guaranteed(ssn, job, waiting):
         return False
-    tasks, trial = deque([op.task for op in statement.ops]), ssn.trial()
+    tasks, trial = deque([op.task for op in statement.ops]), ssn.dry_run()
     trial.absorb(statement)
     plan = trial.plan()
     found = GangPlacer(ssn, ALLOCATE_NOW).place(job, tasks).statement
@@ -191,7 +191,7 @@ def _place(ssn: Session, statement: Statement, task: Task) -> None:
     node, job = nominated_node(ssn, task), task.job
     if node is None or job is None or task.gated or not ssn.allocatable(job.queue, task):
         return
-    if ssn.part(RefusingNodes) and (rows := taking_rows(ssn, job, None)) is not None and node.row not in rows:
+    if ssn.part(RefusingNodes) and (rows := rows_accepting_binds(ssn, job, None)) is not None and node.row not in rows:
         return
     if ssn.pre_predicate(task) is not None:
         if any(kind.is_loading() for kind in task.held) and has_room(ssn, task, node):

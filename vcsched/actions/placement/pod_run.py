@@ -104,16 +104,16 @@ class PodRun:
         ssn, given, queue = self._ssn, nodes, job.queue
         assert queue is not None
         if self._allocates and ssn.part(RefusingNodes):
-            rows = taking_rows(ssn, job, nodes.rows)
+            rows = rows_accepting_binds(ssn, job, nodes.rows)
             if rows is not nodes.rows:
                 nodes, packer = NodeSet(rows), None
-        statement = ssn.trial()
+        statement = ssn.dry_run()
         pipelined: set[Shape] = set()
         full: set[Shape] = set()
         bounded: set[tuple[Shape, int]] = set()
         errors = RoleErrors() if self._keeps_errors else None
         refused_share: set[Form] = set()
-        is_scored = sub.topology is not None and ssn.topology.follows_gradients
+        is_scored = sub.topology is not None and ssn.topology.uses_volcano_search
         while tasks:
             task, placed = tasks.popleft(), len(statement.ops)
             if not (ssn.allocatable(queue, task) if self._allocates else may_hold(ssn, queue, task)):
@@ -217,7 +217,7 @@ class PodRun:
         looked_at = self._ssn.node_table.alive[: len(passing)]
         if rows is not None:
             looked_at = only(looked_at, rows)
-        closed = errors.stand_against(ask.task, looked_at, passing)
+        closed = errors.closed_to_role(ask.task, looked_at, passing)
         return np.flatnonzero(looked_at & ~closed) if closed.any() else None
 
     def _take(self, statement: Statement, task: Task, choice: Choice) -> None:
@@ -251,7 +251,7 @@ class PodRun:
         reasons.conditions.append(self._share_condition(job, task, placed))
         if not reasons.is_over_share:
             reasons.is_over_share = True
-            reasons.share_speaker = ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue)
+            reasons.share_speaker = ssn.allocatable.explainer(job.queue, task) or ssn.overused.explainer(job.queue)
 
     def _no_node(self, ask: Ask, nodes: NodeSet, given: NodeSet, reasons: Reasons) -> FitRecord:
         """Return why no node takes a task, and add retry conditions to `reasons`.
@@ -368,7 +368,7 @@ def give_up(statement: Statement, reasons: Reasons) -> None:
     statement.rollback()
 
 
-def taking_rows(ssn: Session, job: Job, rows: IntArray | None) -> IntArray | None:
+def rows_accepting_binds(ssn: Session, job: Job, rows: IntArray | None) -> IntArray | None:
     """Return `rows` without the nodes to which the API server recently refused to bind pods of this job.
 
     `rows` may be None, which means all nodes. If every node would be removed, return `rows` unchanged. The job's

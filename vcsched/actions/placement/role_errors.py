@@ -26,7 +26,7 @@ class RoleErrors:
         arguments = ssn.configuration.arguments_of(action)
         return ssn.compat.role_skip and arguments.bool("predicateErrorCacheEnable", True)
 
-    def stand_against(self, task: Task, looked_at: BoolArray, passing: BoolArray) -> BoolArray:
+    def closed_to_role(self, task: Task, looked_at: BoolArray, passing: BoolArray) -> BoolArray:
         """Return a mask of the nodes that pass the filters for the task, but have refused an earlier pod of its role.
 
         Also record which nodes refuse this task: those in the mask `looked_at` that are not in the mask `passing`. The

@@ -94,8 +94,8 @@ def _protection(scheduler: Scheduler, job: Job, other: Job, victim: Task) -> str
             return f"queue {other.queue_name} is not reclaimable"
         if victim.is_sheltered:
             return f"that job is a notebook, and the share of queue {other.queue_name} covers it"
-        if (truce := ledger.truce(other, job.queue_name)) is not None and truce.lasts(steady):
-            return f"{truce.cause}, and is left alone for another {wait_text(truce.until - steady)}"
+        if (reclaim_pause := ledger.reclaim_pause(other, job.queue_name)) is not None and reclaim_pause.lasts(steady):
+            return f"{reclaim_pause.cause}, and is left alone for another {wait_text(reclaim_pause.until - steady)}"
     if (refusal := ledger.refusals.get(victim.uid)) is not None:
         return "the API server refuses that" + (f": {refusal.pause.cause}" if other.namespace == job.namespace else "")
     now = scheduler.cache.clock()

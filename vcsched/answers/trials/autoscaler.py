@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 from msgspec.structs import replace
 
-from vcsched.answers.trials.new_nodes import copies_of, kind_for, unused_limits
+from vcsched.answers.trials.new_nodes import copies_of, smallest_fitting_node, unused_limits
 from vcsched.autoscaling.competing_requests import keeps_arrivals
 from vcsched.autoscaling.manifests import terms_of
 from vcsched.autoscaling.node_pools import NODES, has_one_size, pools_for, rows_of, size_of, times_within
@@ -231,7 +231,7 @@ class SimulatedAutoscaler:
             for pool in pools_for(ssn.cluster_state, task):
                 if (labels := order.labels_in(pool)) is not None:
                     own = np.intersect1d(models, rows_of(self._cluster_state, pool)) if pool.name else models
-                    like, holds = kind_for(self._cluster_state, task, own)
+                    like, holds = smallest_fitting_node(self._cluster_state, task, own)
                     unused = unused_limits(ssn.cluster_state, pool, task)
                     if like is not None:
                         offers.append(_NodeType(pool, labels, like, holds, size_of(like), unused))

@@ -13,7 +13,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from vcsched.answers.trials.ideas import ALTERNATIVES, Idea, can_end, ended, more_nodes_like
-from vcsched.answers.trials.new_nodes import copies_of, kind_for
+from vcsched.answers.trials.new_nodes import copies_of, smallest_fitting_node
 from vcsched.cache.topology.domains import HYPERNODES
 from vcsched.kube.objects import Pod
 from vcsched.kube.objects.topology import ExactMatch, HyperNodeMember, MemberSelector
@@ -53,7 +53,7 @@ class DomainIdeas:
     def more_nodes(self) -> Iterator[Idea]:
         """Yield suggestions to add nodes to the domain that is closest to fitting the waiting pods."""
         for domain in self._domains[: ALTERNATIVES**2]:
-            like, holds = kind_for(self._state, self._needed[0], domain.rows)
+            like, holds = smallest_fitting_node(self._state, self._needed[0], domain.rows)
             if like is not None:
                 missing = max(1.0, len(self._needed) - self._free[domain.index])
                 where = f" in {self._constraint.name_of(domain)}"

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec.structs import replace
 
 from vcsched.answers.trials.branch import Branch
-from vcsched.answers.trials.when import is_grounded, when
+from vcsched.answers.trials.when import has_sound_basis, when
 from vcsched.model import readiness
 
 if TYPE_CHECKING:
@@ -98,4 +98,4 @@ def _with_record(
     if answer is None or answer.started:
         return answer
     has_held = held[1] < ENOUGH or held[0] >= WELL * held[1]
-    return replace(answer, held=held, reliable=is_grounded(answer.ground, answer.learned_from) and has_held)
+    return replace(answer, held=held, reliable=has_sound_basis(answer.ground, answer.learned_from) and has_held)

@@ -15,7 +15,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from vcsched.answers.questions.names import shown
-from vcsched.answers.trials.new_nodes import copies_of, kind_for
+from vcsched.answers.trials.new_nodes import copies_of, smallest_fitting_node
 from vcsched.answers.trials.simulated_cluster import upserts
 from vcsched.kube.keys import COMPLETION_INDEX, TAINT_UNSCHEDULABLE
 from vcsched.kube.link import Deleted
@@ -301,7 +301,7 @@ def _more_nodes(cluster_state: ClusterState, needed: list[Task]) -> Iterator[Ide
     The new nodes are copies of the smallest existing node on which the first of the pods would fit if the node were
     empty.
     """
-    like, holds = kind_for(cluster_state, needed[0], np.arange(cluster_state.nodes.n))
+    like, holds = smallest_fitting_node(cluster_state, needed[0], np.arange(cluster_state.nodes.n))
     if like is not None:
         yield from more_nodes_like(like, math.ceil(len(needed) / holds), partial(copies_of, like))
 

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 
-def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[Node | None, int]:
+def smallest_fitting_node(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[Node | None, int]:
     """Return the smallest node in `rows` that a pod can run on, and how many such pods fit on that node when the node
     is empty.
 
@@ -54,7 +54,10 @@ def unused_limits(state: ClusterState, pool: NodePool, task: Task) -> dict[str, 
         node = state.node_at[row]
         if node is None or node.name in state.part(Autoscaler).leaving:
             continue
-        if not all(is_daemon(each.pod) for each in node.tasks.values()) or kind_for(state, task, np.array([row]))[0]:
+        if (
+            not all(is_daemon(each.pod) for each in node.tasks.values())
+            or smallest_fitting_node(state, task, np.array([row]))[0]
+        ):
             size = size_of(node)
             unused = {name: amount - size.get(name, 0.0) for name, amount in unused.items()}
     return unused

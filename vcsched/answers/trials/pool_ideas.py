@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from vcsched.answers.trials.ideas import MOST_NODES, Idea
-from vcsched.answers.trials.new_nodes import kind_for, unused_limits
+from vcsched.answers.trials.new_nodes import smallest_fitting_node, unused_limits
 from vcsched.autoscaling.node_pools import NODES, limits_of, pools_for, rows_of, size_of, times_within
 from vcsched.model.amounts.resources import quantities
 from vcsched.policies.autoscaler.autoscaler import Autoscaler
@@ -47,7 +47,7 @@ def _higher_limits(cache: SchedulerCache, pool: NodePool, task: Task, pods: int)
     More nodes may be needed, because jobs that are ahead may take the first new ones. The list is empty if the pool's
     limits are not known to be too low.
     """
-    like, holds = kind_for(cache.cluster_state, task, rows_of(cache.cluster_state, pool))
+    like, holds = smallest_fitting_node(cache.cluster_state, task, rows_of(cache.cluster_state, pool))
     size, unused = (
         task.request.by_name if like is None else size_of(like),
         unused_limits(cache.cluster_state, pool, task),

@@ -165,7 +165,7 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         why = Reason(codes.NEW_NODES, messages.GETS_SPARE_NODES().sentence)
         return replace(present, why=why, needs_autoscaler=True)
     learned_from, within_s = cache.cluster_state.lengths.seen, None
-    needs_bound = not is_grounded(_ground(expected), learned_from)
+    needs_bound = not has_sound_basis(_ground(expected), learned_from)
     may_be_certain = expected["states"] and expected["known"] < expected["ended"]
     if expected["seconds"] is not None and (needs_bound or may_be_certain):
         certain = simulated(NEVER, math.inf if needs_bound else _step_after(expected["seconds"]))
@@ -208,7 +208,7 @@ def _ground(course: Mapping[str, Any]) -> Ground:
     return Ground(*(course[key] for key in ("ahead", "ended", "known", "timer")))
 
 
-def is_grounded(ground: Ground, learned_from: int) -> bool:
+def has_sound_basis(ground: Ground, learned_from: int) -> bool:
     """Return whether an estimate has a sound basis.
 
     That is so if all pods that end before the job starts have a known end. It is also so if at least `ENOUGH_JOBS` jobs

@@ -139,7 +139,7 @@ class DerivedGangs:
             if job is not None and job.obj is not None:
                 self._cache.groups.remove(job)
 
-    def sets_aside(self, group: PodGroup) -> bool:
+    def keeps_unused(self, group: PodGroup) -> bool:
         """Return whether a PodGroup must not be scheduled, because its pods are in a derived gang.
 
         If so, store this version of the PodGroup in `unused`.

@@ -23,7 +23,7 @@ def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
     A negative minimum is reported and counts as 0. A spec with a list beyond its size limit is rejected, and the last
     valid spec stays in force. If there was no valid spec, the pods wait.
     """
-    if cache.options.gangs_from and cache.derived.sets_aside(obj):
+    if cache.options.gangs_from and cache.derived.keeps_unused(obj):
         return ""
     known = cache.cluster_state.jobs.get(f"{obj.metadata.namespace}/{obj.metadata.name}")
     if excess := group_excess(obj):

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 DELETED = "deleted"
 FORCE_DELETE = "force-delete"  # the action that ends a pod on a dead node
 _AFTER_REFUSAL = BackOff(2.0, 60.0, at_once=1)
-_TRUCE = BackOff(60.0)  # how long a queue that lost resources leaves alone the job that has them
+_RECLAIM_PAUSE = BackOff(60.0)  # how long a queue that lost resources leaves alone the job that has them
 _SHOWN = 1_000
 _KNOWN = 10_000
 
@@ -67,7 +67,7 @@ class Refusal(NamedTuple):
         return self.pause.cause
 
 
-class EvictionLedger:
+class EvictionRecords:
     """Remembers recent evictions, refused evictions, and which jobs reclaimed resources from which queues.
 
     `latest` has the last evictions, oldest first. `refusals` has the pods whose eviction was refused, by uid.
@@ -122,18 +122,18 @@ class EvictionLedger:
         itself reclaimed from the winner's queue.
         """
         before = self._won.get(_origin(loser), {}) if loser is not None else {}
-        pause = _TRUCE.after(
+        pause = _RECLAIM_PAUSE.after(
             before.get(winner.queue_name, NO_PAUSE), "that job has reclaimed its resources from this queue", now
         )
         origin = _origin(winner)
         won = self._won.pop(origin, {})
-        for name, truce in (*before.items(), (queue, pause)):
-            if name != winner.queue_name and (name not in won or won[name].until < truce.until):
-                won[name] = truce
+        for name, reclaim_pause in (*before.items(), (queue, pause)):
+            if name != winner.queue_name and (name not in won or won[name].until < reclaim_pause.until):
+                won[name] = reclaim_pause
         self._won[origin] = won
         _forget_oldest(self._won)
 
-    def truce(self, job: Job, queue: str) -> Pause | None:
+    def reclaim_pause(self, job: Job, queue: str) -> Pause | None:
         """Return the pause during which `queue` must not reclaim from `job`, or None. `won` starts such pauses."""
         won = self._won.get(_origin(job)) if self._won else None
         return won.get(queue) if won else None

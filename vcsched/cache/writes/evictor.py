@@ -13,10 +13,10 @@ go through `Evictor`. A feature that ends pods must therefore commit a statement
 import logging
 from typing import TYPE_CHECKING
 
-from vcsched.cache.writes.evictions import DELETED, Evicted, EvictionLedger
+from vcsched.cache.writes.evictions import DELETED, Evicted, EvictionRecords
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.overtaken import OvertakenJobs
-from vcsched.cache.writes.partings import Partings
+from vcsched.cache.writes.staggered import StaggeredEvictions
 from vcsched.cache.writes.status_writer import reference_of
 from vcsched.kube.keys import (
     DISRUPTION_TARGET,
@@ -86,9 +86,9 @@ class Evictor:
         self.failed = 0
         self.pause = ""
         self.unanswered: dict[int, Task] = {}  # the victims of evictions that await their result, by write number
-        self.ledger = EvictionLedger()
+        self.ledger = EvictionRecords()
         self.overtaken = OvertakenJobs(cluster_state)
-        self.partings = Partings(outbox, cluster_state, steady)
+        self.staggered = StaggeredEvictions(outbox, cluster_state, steady)
 
     def set_pause(self, pause: str) -> None:
         """Pause evictions with this message, or resume them with "".
@@ -143,7 +143,7 @@ class Evictor:
             Condition(DISRUPTION_TARGET, "True", REASON_PREEMPTION, f"{self._component}: {purpose}"),
             Condition(EVICTED_FOR, "True", entry.action, _uid_of(winner)),
         )  # fmt: skip
-        self.partings.send(
+        self.staggered.send(
             task.job,
             Evict(
                 no=number,

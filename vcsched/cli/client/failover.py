@@ -36,7 +36,7 @@ class Request(NamedTuple):
     timeout_s: float
 
 
-def patiently(send: Callable[[], Answer]) -> Answer:
+def retry_until_leader(send: Callable[[], Answer]) -> Answer:
     """Call `send` until a leading scheduler answers or the retry time is up, and return the last answer.
 
     After one request has timed out, the command's later requests are not retried, so that it does not wait the full

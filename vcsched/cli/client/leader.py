@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 from vcsched.cli.client.cluster import Cluster, connected
-from vcsched.cli.client.failover import STANDBY, Answer, Request, patiently
+from vcsched.cli.client.failover import STANDBY, Answer, Request, retry_until_leader
 from vcsched.cli.client.options import checked_name, given
 from vcsched.cli.client.service_proxy import ServiceProxy
 from vcsched.kube.http.errors import ApiError
@@ -35,11 +35,11 @@ def send(login: Login, token: str, request: Request) -> Answer:
     """
     home = checked_name(given("scheduler_namespace") or "volcano-system", "namespace")
     if may_forward(login, home):
-        return patiently(partial(forwarded, login, home, request))
+        return retry_until_leader(partial(forwarded, login, home, request))
     proxy = ServiceProxy(login, home, token)
     if (ctx := click.get_current_context(silent=True)) is not None:  # one token serves all questions of a command
         proxy = ctx.meta.setdefault("vcsched.service_proxy", proxy)
-    return patiently(partial(proxy.send, request))
+    return retry_until_leader(partial(proxy.send, request))
 
 
 def may_forward(login: Login, home: str) -> bool:

@@ -11,7 +11,7 @@ from urllib.parse import quote
 import click
 
 from vcsched.cli.client.asking import TIMEOUT_S
-from vcsched.cli.client.failover import Answer, Request, patiently
+from vcsched.cli.client.failover import Answer, Request, retry_until_leader
 from vcsched.kube.printable import printable
 
 _PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would lead to other paths of the API server
@@ -29,7 +29,7 @@ class PageProxy(ThreadingHTTPServer):
 
     def __init__(self, address: tuple[str, int], send: Callable[[Request], Answer], own: str = "") -> None:
         self.own, self.send = own, send
-        status, body = patiently(lambda: send(Request("GET", "/", None, TIMEOUT_S)))
+        status, body = retry_until_leader(lambda: send(Request("GET", "/", None, TIMEOUT_S)))
         if status in (502, 503):
             raise click.ClickException(printable(body.decode(errors="replace")))
         super().__init__(address, _Handler)

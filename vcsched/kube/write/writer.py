@@ -26,7 +26,7 @@ from vcsched.kube.http.backoff import delay_s
 from vcsched.kube.http.errors import ApiError, FencedError
 from vcsched.kube.http.fence import Fence
 from vcsched.kube.link import Bind, Event, Link, Wrote
-from vcsched.kube.settings import Patience
+from vcsched.kube.settings import WriteTimeouts
 from vcsched.kube.write.apply import Applier, WriteResult
 from vcsched.kube.write.events import Recorder
 from vcsched.kube.write.failures import Failures
@@ -52,14 +52,14 @@ class Writer:
         fence: Fence,
         *,
         parallelism: Parallelism | None = None,
-        patience: Patience | None = None,
+        patience: WriteTimeouts | None = None,
     ) -> None:
         self.parallelism = parallelism or Parallelism()
         self._link = link
         self._applier = applier
         self._recorder = recorder
         self._fence = fence
-        self._patience = patience or Patience()
+        self._patience = patience or WriteTimeouts()
         self._lanes = Lanes()
         self._failures = Failures(applier.tally)
         self._tasks: set[asyncio.Task[None]] = set()

@@ -26,7 +26,7 @@ def could_evict_for(ssn: Session, tasks: list[Task], together: Task, is_within: 
     """
     if ssn.compat.admission_ignores_evictions or any(task.never_preempts for task in tasks):
         return False
-    trial, was_quiet = ssn.trial(), ssn.accounting.quiet
+    trial, was_quiet = ssn.dry_run(), ssn.accounting.quiet
     ssn.accounting.quiet = True
     try:
         for victims in _victims(ssn, tasks, together):

@@ -324,7 +324,7 @@ class ProtectedShare(Plugin):
         if (account := self._limiting(ask.task)) is None or ask.job is None:
             return False
         held = account.held.get(key, 0.0)
-        if self._ssn.open_trials:
+        if self._ssn.open_dry_runs:
             held = min(held, self._ssn.job_table.cells.charged[column][ask.job.row])
         return held + amount > account.share.most(key)
 

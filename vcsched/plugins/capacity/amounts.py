@@ -14,7 +14,7 @@ from vcsched.columns.table import cells
 from vcsched.plugins.capacity.sums import UNKNOWN, TreeUsage
 from vcsched.queues.demand import main_resource
 from vcsched.queues.tree import Path, Tree
-from vcsched.shares.totals import held_parts
+from vcsched.shares.totals import share_ratios
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray
@@ -191,4 +191,4 @@ class QueueAmounts:
 
 def shares(held: FloatArray, limits: QueueBounds, tolerance: FloatArray) -> FloatArray:
     """Return the fraction of its deserved amount that each queue holds, as `QueueAmounts.share` does, by queue row."""
-    return np.where(limits.nothing, 1.0, held_parts(held, limits.deserved, tolerance))
+    return np.where(limits.nothing, 1.0, share_ratios(held, limits.deserved, tolerance))

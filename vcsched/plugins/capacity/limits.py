@@ -155,7 +155,7 @@ def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tup
     return types.with_sums(deserved), named
 
 
-def with_parts(ssn: Session, tree: Tree, limits: QueueBounds) -> FloatArray:
+def deserved_by_gpu_type(ssn: Session, tree: Tree, limits: QueueBounds) -> FloatArray:
     """Return the deserved amounts, completed so that every queue has an amount of each GPU type.
 
     Sibling queues that name a GPU type get their stated amounts first. The siblings that name no type divide the rest,

@@ -26,7 +26,7 @@ from vcsched.plugins.capacity.amounts import LimitCells, QueueAmounts
 from vcsched.plugins.capacity.devices import DeviceQuota
 from vcsched.plugins.capacity.gauges import numbers_of
 from vcsched.plugins.capacity.limit_reasons import LimitReasons
-from vcsched.plugins.capacity.limits import QueueBounds, flat_limits, requested_below, tree_limits, with_parts
+from vcsched.plugins.capacity.limits import QueueBounds, deserved_by_gpu_type, flat_limits, requested_below, tree_limits
 from vcsched.plugins.capacity.order import QueueOrder
 from vcsched.plugins.capacity.retry_hints import RetryHints
 from vcsched.plugins.capacity.sums import TreeUsage
@@ -39,7 +39,7 @@ from vcsched.shares.charge_filter import ChargeFilter
 from vcsched.shares.crowding import Crowding
 from vcsched.shares.gauges import QueueGauges
 from vcsched.shares.guarantees import Guarantees
-from vcsched.shares.totals import left_by_others
+from vcsched.shares.totals import available_to_queues
 from vcsched.shares.type_filter import TypeFilter
 
 if TYPE_CHECKING:
@@ -64,7 +64,7 @@ class Capacity(Plugin):
     _tree: Tree
     _unscaled: QueueBounds
     _limits: QueueBounds
-    _parts: FloatArray  # see `with_parts`
+    _parts: FloatArray  # see `deserved_by_gpu_type`
     _tolerance: FloatArray
     _limit_cells: LimitCells
     _amounts: QueueAmounts
@@ -184,7 +184,7 @@ class Capacity(Plugin):
         """
         levels, deserved = self._tree.levels, self._unscaled.deserved
         top = levels[0][0] if levels else np.flatnonzero(ssn.queue_table.alive[: ssn.queue_table.n])
-        left = np.array(left_by_others(ssn, self._held.of_all() if self._held is not None else None))
+        left = np.array(available_to_queues(ssn, self._held.of_all() if self._held is not None else None))
         is_short = left < np.minimum(ssn.total, deserved[:, top].sum(axis=1))
         if is_short.any():
             is_short &= left < np.minimum(deserved, requested_below(ssn, self._tree))[:, top].sum(axis=1)
@@ -193,7 +193,7 @@ class Capacity(Plugin):
             return
         self._left, cut = left.tolist(), self._unscaled.within(left, ssn.total, top)
         self._limits = cut._replace(deserved=np.minimum(ssn.type_columns.with_sums(cut.deserved), deserved))
-        self.deserved = self._parts = with_parts(ssn, self._tree, self._limits)
+        self.deserved = self._parts = deserved_by_gpu_type(ssn, self._tree, self._limits)
         self._limit_cells = LimitCells.of(self._limits)
         if self._held is not None:
             self._held.forget_shares()

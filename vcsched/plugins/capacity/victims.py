@@ -32,8 +32,8 @@ class Reclaim:
     """Decides which pods may be reclaimed under `capacity`, for one session.
 
     - `level`: the argument `ancestorReclaimLevel`, which is the number of ancestors whose deserved amounts count.
-    - `parts`: the deserved amounts with an entry for each GPU type, from `limits.with_parts`. A queue that exceeds its
-      amount of a type loses pods to a queue that is below its own amount.
+    - `parts`: the deserved amounts with an entry for each GPU type, from `limits.deserved_by_gpu_type`. A queue that
+      exceeds its amount of a type loses pods to a queue that is below its own amount.
     """
 
     def __init__(self, ssn: Session, amounts: QueueAmounts, level: int, parts: FloatArray, crowding: Crowding) -> None:

@@ -66,7 +66,7 @@ class Claims(Ledger):
         The queue must stay within its fair share with the tasks. Also, some queue must hold more than its fair share of
         a resource that the tasks request.
         """
-        return self._parts.some_give(tasks) and self._surplus.may_reclaim(queue, tasks)
+        return self._parts.any_queue_exceeds(tasks) and self._surplus.may_reclaim(queue, tasks)
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         """Return the candidates that the reclaimer may evict, and the plugin's vote.

@@ -22,7 +22,7 @@ from vcsched.columns.space import PODS
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.plugins.drf.smallest import Smallest
 from vcsched.shares.request_peaks import RequestPeaks
-from vcsched.shares.totals import left_by_others
+from vcsched.shares.totals import available_to_queues
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
@@ -59,7 +59,7 @@ class Parts:
             self._hierarchy, self._made_of = hierarchy, ()
         self.smallest.begin(ssn)
         table, n = ssn.queue_table, ssn.queue_table.n
-        left = np.array(left_by_others(ssn))
+        left = np.array(available_to_queues(ssn))
         self._requests.forget(ssn.cluster.lengths.finished)
         asked = self._requests.highest(ssn.steady, ssn.usable.requested())
         made_of = left, asked, table.charged[:, :n]
@@ -73,7 +73,7 @@ class Parts:
         if beyond != self._beyond or not np.array_equal(due, self.due):
             self.due, self._beyond = due, beyond
 
-    def some_give(self, tasks: Sequence[Task]) -> bool:
+    def any_queue_exceeds(self, tasks: Sequence[Task]) -> bool:
         """Return whether some queue holds more than its fair share of a resource that `tasks` request.
 
         The answer is as of the start of the session.

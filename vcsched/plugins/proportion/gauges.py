@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.shares.gauges import QueueNumbers
-from vcsched.shares.totals import held_parts
+from vcsched.shares.totals import share_ratios
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
@@ -41,6 +41,6 @@ def numbers_of(
         if queues and allowance is not None:
             is_full = np.logical_and((allowance - held < tolerance[:, None]).all(axis=0), held.any(axis=0))
             known.update({queue.name: bool(is_full[queue.row]) for queue in queues})
-        return QueueNumbers(families, held_parts(held, deserved, tolerance), known, weight)
+        return QueueNumbers(families, share_ratios(held, deserved, tolerance), known, weight)
 
     return numbers

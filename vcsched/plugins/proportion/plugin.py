@@ -35,7 +35,7 @@ from vcsched.shares.gauges import QueueGauges
 from vcsched.shares.guarantees import Guarantees
 from vcsched.shares.request_peaks import RequestPeaks
 from vcsched.shares.surplus import Surplus
-from vcsched.shares.totals import left_by_others, usable_total
+from vcsched.shares.totals import available_to_queues, usable_total
 from vcsched.shares.type_filter import TypeFilter, unlimited_types
 
 if TYPE_CHECKING:
@@ -192,7 +192,7 @@ class Proportion(Plugin):
         alive = table.alive[:n]
         weights = _weights(ssn)
         inputs = (
-            np.array(left_by_others(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), weights,
+            np.array(available_to_queues(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), weights,
             ssn.usable.requested(), ssn.limits.stated, ssn.usable.guarantees(), *ssn.usable.shared_groups,
         )  # fmt: skip
         is_same = bool(self._inputs) and all(map(np.array_equal, self._inputs, inputs, strict=False))

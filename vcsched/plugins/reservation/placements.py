@@ -11,8 +11,8 @@ refuses each such node, unless a dry run has shown that the gang still fits.
 from contextlib import closing
 from typing import TYPE_CHECKING, Final
 
+from vcsched.actions.placement.dry_run import DryRun
 from vcsched.actions.placement.fit import has_room
-from vcsched.actions.placement.trial import Trial
 from vcsched.model.status import PENDING
 
 if TYPE_CHECKING:
@@ -90,7 +90,7 @@ class PlacementChecks:
         Return None if `newcomer` itself does not fit. Pass None as `newcomer` to check the gang alone.
         """
         leaving = kept.leaving_from(node, self._ssn.now)
-        with closing(Trial(self._ssn)) as trial:
+        with closing(DryRun(self._ssn)) as trial:
             if newcomer is not None and not trial.start(newcomer, node):
                 return None
             planned = [task for task in kept.plan.parts[node.name].tasks if self._is_pending(task)]

@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.actions.placement.backtracking import order_matters
-from vcsched.actions.placement.trial import Trial
+from vcsched.actions.placement.dry_run import DryRun
 from vcsched.columns.node_set import NodeSet
 from vcsched.model.status import RELEASING
 from vcsched.plugins.reservation.outlook import Outlook
@@ -192,7 +192,7 @@ def make_plan(
     groups = sorted(by_form.values(), key=lambda alike: _size(ssn, alike[0].request), reverse=True)
     closed = taken
     for _ in range(DOMAINS):
-        with closing(Trial(ssn)) as trial:
+        with closing(DryRun(ssn)) as trial:
             planner = _Planner(ssn, trial, closed, outlook, among, not_before)
             if all(planner.place_all(alike) for alike in groups):
                 return planner.plan()
@@ -203,7 +203,7 @@ def make_plan(
     tasks = [task for alike in groups for task in alike]
     if len(tasks) < 2 or ssn.compat.first_choice_stands or not order_matters(ssn, tasks):
         return None
-    with closing(Trial(ssn)) as trial:
+    with closing(DryRun(ssn)) as trial:
         planner = _Planner(ssn, trial, taken, outlook, among, not_before)
         return planner.plan() if planner.place_together(tasks) else None
 
@@ -233,7 +233,7 @@ class _Planner:
     def __init__(
         self,
         ssn: Session,
-        trial: Trial,
+        trial: DryRun,
         taken: Container[str],
         outlook: Outlook,
         among: list[int] | None,

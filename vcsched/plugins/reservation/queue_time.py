@@ -4,7 +4,7 @@ from contextlib import closing
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
-from vcsched.actions.placement.trial import Trial
+from vcsched.actions.placement.dry_run import DryRun
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING
 from vcsched.model.task import Request
@@ -34,7 +34,7 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
     probe, request = tasks[0], request_of(total)
     if not ssn.limits.could_ever_hold(probe.job or queue.name, total):
         return _allows(ssn, queue, probe, request)  # draining cannot help, but a switch may turn the limit off
-    with closing(Trial(ssn)) as trial:
+    with closing(DryRun(ssn)) as trial:
         drained: set[Queue] = set()
         sources = [queue]
         while sources:
@@ -65,7 +65,7 @@ def with_queue_time(
     is_capped = bool(ssn.limits.over(probe.job or queue.name))
     ample = request_of({column: 2 * amount for column, amount in wanted.items()}) if is_capped else request
     on_nodes = [task for task in plan.awaited() if is_charged(ssn, task)]
-    with closing(Trial(ssn)) as trial:
+    with closing(DryRun(ssn)) as trial:
         for task in on_nodes:
             trial.remove(task)
         if _allows(ssn, queue, probe, ample):

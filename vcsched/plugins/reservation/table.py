@@ -107,7 +107,7 @@ class ReservationTable:
         rows, self._seen = log.all_since(self._seen) if self.all else None, log.position
         log = ssn.cluster.node_log
         changed, self._seen_nodes = log.all_since(self._seen_nodes) if self.all else None, log.position
-        made_for = ssn.cluster.epoch, ssn.node_table.n, ssn.space.width, ssn.cluster.lengths.credit_changes
+        made_for = ssn.cluster.epoch, ssn.node_table.n, ssn.space.width, ssn.cluster.lengths.estimate_changes
         if made_for != self._made_for:
             self._made_for, rows = made_for, None
             self._terms = np.full((SPARE + ssn.space.width, ssn.node_table.n), inf)

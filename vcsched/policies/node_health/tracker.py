@@ -131,7 +131,7 @@ class NodeHealth(Policy):
         value to invalidate their caches.
         """
         state = self._state
-        return (tuple(self.starts), state.global_version, state.lengths.credit_changes) if self.starts else None
+        return (tuple(self.starts), state.global_version, state.lengths.estimate_changes) if self.starts else None
 
     def needed_s(self, task: Task) -> float:
         """Return how many seconds must be left before a node's maintenance for a pod to be placed on that node.

@@ -192,7 +192,7 @@ class TimeLimits(Policy):
             if real:
                 self._enforce(job, run, real, now)
         if run.is_running and run.allowed_s != allowed_s:
-            self._state.lengths.credit_changes += 1
+            self._state.lengths.estimate_changes += 1
 
     def _enforce(self, job: Job, run: Run, tasks: list[Task], now: float) -> None:
         if run.is_running and not run.is_stopped:
@@ -241,7 +241,7 @@ class TimeLimits(Policy):
             if (before is None) != (task.limit_s is None):
                 task.match_version = -1  # its shape says whether it ends
                 if task.limit_s is None and task.node is not None and task.status != RELEASING:
-                    self._state.lengths.credit_changes += 1
+                    self._state.lengths.estimate_changes += 1
             if (before == 0) != (task.limit_s == 0) and not (task.is_placeholder or task.status in TERMINATED):
                 pods.read_again(self._cache, [task])
             elif before != task.limit_s and not task.node_name:

@@ -152,7 +152,7 @@ class Allocations:
         specs = [claim.spec for claim in wanted if claim.spec is not None]
         if len(specs) < len(wanted):
             raise Refused(f"a resource claim of pod {task.key} does not exist")
-        if served := served_on(node, own.backed):
+        if served := needing_claim_on(node, own.backed):
             specs.append(extended_spec(served))
         picks = self._allocate(specs, node, to_bind) if specs else []
         if served:
@@ -281,12 +281,12 @@ class Allocations:
         return all(task is not None and task.status == PENDING for task in consumers)
 
 
-def seat_of(task: Task) -> int:
+def placement_of(task: Task) -> int:
     """Return OFF if a task has no node, HIDDEN if it is hidden from filters as a victim, and otherwise VISIBLE."""
     return OFF if task.node is None else HIDDEN if task.hidden else VISIBLE
 
 
-def served_on(node: Node, backed: tuple[Backed, ...]) -> tuple[Backed, ...]:
+def needing_claim_on(node: Node, backed: tuple[Backed, ...]) -> tuple[Backed, ...]:
     """Return those extended resources of a pod for which it needs a ResourceClaim on this node.
 
     `backed` has the pod's extended resources that a DeviceClass backs. A resource needs no claim if a device plugin

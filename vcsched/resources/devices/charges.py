@@ -14,7 +14,7 @@ from vcsched.model.amounts.charge import NO_CHARGE, Charge, DividedCharge, all_o
 from vcsched.model.rules.devices.claims import Choice
 from vcsched.model.rules.devices.requests import MOST_DEVICES
 from vcsched.model.status import PENDING
-from vcsched.resources.devices.allocations import extended_spec, served_on
+from vcsched.resources.devices.allocations import extended_spec, needing_claim_on
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
@@ -93,7 +93,7 @@ class Charges:
         parts = [self._of_devices(Choice(each, node.name).held, node.name) for each in picks]
         fixed = [claim for claim in own.claims if not (claim.is_extended or claim.is_open)]
         parts += [self._unpaid_by_queue(claim, task, node) for claim in fixed]
-        served = served_on(node, own.backed)
+        served = needing_claim_on(node, own.backed)
         return all_of([*parts, *[_as_requested(task, each) for each in own.backed if each not in served]]).most
 
     def for_extended(self, asked: Mapping[str, float]) -> Amounts:
@@ -189,7 +189,7 @@ class Charges:
         own.varies = True
         if node is None:
             return bounds if task.status == PENDING else exactly(bounds.least)
-        served = served_on(node, own.backed)
+        served = needing_claim_on(node, own.backed)
         parts = [_as_requested(task, each) for each in own.backed if each not in served]
         if served:
             claim = next((each for each in own.claims if each.is_extended and not each.is_open), None)

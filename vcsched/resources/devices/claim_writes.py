@@ -17,7 +17,7 @@ import msgspec
 from vcsched.cache.writes.pre_bind import DONE, NOT_YET, WRITING, PreBindStep
 from vcsched.kube.link import ReleaseClaim, ReserveClaim, Wrote
 from vcsched.model.rules.devices import results
-from vcsched.resources.devices.allocations import served_on
+from vcsched.resources.devices.allocations import needing_claim_on
 from vcsched.resources.devices.devices import Devices
 
 if TYPE_CHECKING:
@@ -147,7 +147,7 @@ class ClaimWrites(PreBindStep):
         message = ReserveClaim(number, claim.namespace, claim.name, claim.uid, pods, allocation)
         own, node = tasks[0].devices, tasks[0].node
         if claim.is_extended and spec is not None and own is not None and node is not None:
-            served = served_on(node, own.backed)
+            served = needing_claim_on(node, own.backed)
             message.mappings = tuple([(name, each.resource, asked) for each in served for name, asked in each.users])
             message.requests = msgspec.to_builtins(spec.obj.requests)
         claim.is_writing = True

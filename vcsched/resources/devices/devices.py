@@ -16,13 +16,13 @@ from vcsched.model.rules.devices.claims import NO_STATUS, OFF, PodClaims, Resour
 from vcsched.model.rules.devices.extended import backed
 from vcsched.model.rules.devices.requests import spec_of
 from vcsched.model.status import PENDING, TERMINATED
-from vcsched.resources.devices.allocations import Allocations, seat_of
+from vcsched.resources.devices.allocations import Allocations, placement_of
 from vcsched.resources.devices.charges import Charges
 from vcsched.resources.devices.fits import Fits
 from vcsched.resources.devices.inventory import Inventory
 from vcsched.resources.devices.needs import Needs
 from vcsched.resources.devices.reporting import free_devices
-from vcsched.resources.devices.turns import NamespaceTurns
+from vcsched.resources.devices.turns import SearchBudgets
 
 if TYPE_CHECKING:
     from vcsched.cache.sums.accounting import Accounting
@@ -60,7 +60,7 @@ class Devices:
         self.allocations = Allocations(self, lambda: accounting.tentative, steady)
         self.charges = Charges(self, self._cluster_state)
         self.needs = Needs(self)
-        self.turns = NamespaceTurns()
+        self.turns = SearchBudgets()
         self.outdated: dict[str, Task] = {}
         self.changed: dict[ResourceClaim, None] = {}
         self.is_simulated = False
@@ -224,7 +224,7 @@ class Devices:
                     self._note(claim)
 
     def _seat(self, task: Task, own: PodClaims, *, has_ended: bool) -> None:
-        was_placed, seat = own.seat != OFF, seat_of(task)
+        was_placed, seat = own.seat != OFF, placement_of(task)
         if seat != own.seat:
             self.allocations.seat(own, seat)
         if not has_ended:

@@ -11,7 +11,7 @@ import numpy as np
 from vcsched.model.rules.devices.allocator import AllocationError, Allowance, TooManyStepsError, allocate
 from vcsched.model.rules.devices.pools import INCOMPLETE
 from vcsched.model.status import UNRESOLVABLE, UNSCHEDULABLE
-from vcsched.resources.devices.allocations import CANNOT_ALLOCATE, extended_spec, served_on
+from vcsched.resources.devices.allocations import CANNOT_ALLOCATE, extended_spec, needing_claim_on
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -124,5 +124,5 @@ class Fits:
 
 
 def _specs_on(need: DeviceNeed, node: Node) -> tuple[Spec, ...]:
-    served = served_on(node, need.backed)
+    served = needing_claim_on(node, need.backed)
     return (*need.specs, extended_spec(served)) if served else need.specs

@@ -13,7 +13,7 @@ Beyond it, the namespace's claims wait for the next session.
 """
 
 
-class NamespaceTurns:
+class SearchBudgets:
     """Counts the effort that each namespace's device searches have taken in this session."""
 
     def __init__(self) -> None:

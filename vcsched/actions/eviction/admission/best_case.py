@@ -7,9 +7,9 @@ import numpy as np
 
 from vcsched.actions.eviction.whole_gangs.slots import wanted_pods
 from vcsched.actions.placement.domain_search import pods_wanted
+from vcsched.actions.placement.dry_run import DryRun
 from vcsched.actions.placement.placer import GangPlacer
 from vcsched.actions.placement.pod_run import AFTER_EVICTIONS
-from vcsched.actions.placement.trial import Trial
 from vcsched.framework.orders import waiting_tasks
 from vcsched.model.status import EVICTABLE
 
@@ -61,7 +61,7 @@ class BestCase:
         # Nodes are cleared in growing batches, so that a small gang costs little. Those without a slot come last:
         # their pods matter only for limits.
         rows, size = sorted(self._victims, key=lambda row: not slots[row]), wanted
-        trial, placer = Trial(ssn), GangPlacer(ssn, AFTER_EVICTIONS)
+        trial, placer = DryRun(ssn), GangPlacer(ssn, AFTER_EVICTIONS)
         removed = 0
         try:
             while True:

@@ -7,9 +7,9 @@ option in a dry run, with all filters and queue limits.
 from collections import deque
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from vcsched.actions.placement.dry_run import DryRun
 from vcsched.actions.placement.placer import GangPlacer
 from vcsched.actions.placement.pod_run import AFTER_EVICTIONS
-from vcsched.actions.placement.trial import Trial
 from vcsched.cache.gangs.successors import Successors
 from vcsched.framework.orders import by_queue, waiting_tasks
 from vcsched.framework.search_budget import steps_taken
@@ -193,8 +193,8 @@ class ReleaseSearch:
             self._ssn.topology.forget(job)
             trial.close()
 
-    def _without(self, gangs: list[Job]) -> Trial:
-        trial = Trial(self._ssn, is_complete=True)
+    def _without(self, gangs: list[Job]) -> DryRun:
+        trial = DryRun(self._ssn, is_complete=True)
         try:
             for gang in gangs:
                 for task in self._survivors[gang]:

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from vcsched.cache.writes.evictions import EvictionLedger
+from vcsched.cache.writes.evictions import EvictionRecords
 from vcsched.columns.space import PODS
 from vcsched.columns.table import IntArray
 
@@ -68,7 +68,7 @@ class FailedAttempts:
         state = ssn.cluster_state
         if not state.uses_caches:
             return
-        if index is None or queue is None or ssn.part(EvictionLedger).refusals:  # a refused eviction is soon retried
+        if index is None or queue is None or ssn.part(EvictionRecords).refusals:  # a refused eviction is soon retried
             self._failures[key] = _Failure(state.changes, None, 0, np.zeros(0, dtype=np.int64))
         else:
             pipelined = state.nodes.pipelined[PODS, : state.nodes.n].nonzero()[0]

@@ -17,7 +17,7 @@ from vcsched.actions.eviction.victims.candidates import closed_for_good, in_orde
 from vcsched.actions.eviction.victims.shares import predictors
 from vcsched.actions.placement.fit import Test, WithoutLeaving, fit_test, has_room
 from vcsched.actions.placement.role_errors import RoleErrors
-from vcsched.cache.writes.evictions import EvictionLedger
+from vcsched.cache.writes.evictions import EvictionRecords
 from vcsched.columns.journal import EVICT, UNDONE
 from vcsched.framework.orders import waiting_tasks
 from vcsched.framework.statement import Statement
@@ -164,7 +164,7 @@ class ReferencePreempt(_Reference):
         examined = nodes.alive[: nodes.n] & ~closed_for_good(self.ssn, task)
         passing = np.zeros_like(examined)
         passing[rows] = True
-        return rows[~self._errors.stand_against(task, examined, passing)[rows]]
+        return rows[~self._errors.closed_to_role(task, examined, passing)[rows]]
 
     # ------------------------------------------------------------------ enableTopologyAwarePreemption (spec 04 §6.6)
 
@@ -185,7 +185,7 @@ class ReferencePreempt(_Reference):
                 break
             node, allowed = self._allowed_on(ctx, row)
             if allowed and has_room(self.ssn, ctx.ask.task, node, allowed):
-                trial = Statement(self.ssn, is_trial=True)
+                trial = Statement(self.ssn, is_dry_run=True)
                 with WithoutLeaving(self.ssn, node):
                     units = self._victims_in_sample(ctx, node, allowed, trial)
                 trial.rollback()
@@ -355,7 +355,7 @@ class _ExhaustedNodes:
         self._ssn = ssn
         voters = ssn.reclaimable
         is_alike = voters.judges_alike and (bool(predictors(ssn)) or not voters.weighs_queues)
-        is_alike = is_alike and not ssn.eviction_policy.reclaim_spares and not ssn.part(EvictionLedger).refusals
+        is_alike = is_alike and not ssn.eviction_policy.reclaim_spares and not ssn.part(EvictionRecords).refusals
         self._remembers = is_alike and ssn.cluster_state.uses_caches
         self._versions: IntArray = np.zeros(ssn.node_table.n, dtype=np.int64)
         self._exhausted: dict[Hashable, IntArray] = {}

@@ -13,8 +13,8 @@ import numpy as np
 from vcsched.actions.eviction.search.cost import loss_of, minutes_since, priorities_of
 from vcsched.actions.eviction.victims import gangs
 from vcsched.actions.eviction.victims.guaranteed import is_guaranteed
-from vcsched.actions.eviction.victims.shares import all_go, knows_shares, share_lets_go
-from vcsched.cache.writes.evictions import EvictionLedger
+from vcsched.actions.eviction.victims.shares import knows_shares, plugins_allow_evicting, share_lets_go
+from vcsched.cache.writes.evictions import EvictionRecords
 from vcsched.cache.writes.evictor import Evictor
 from vcsched.columns.live import LiveQueue
 from vcsched.framework import orders, victim_order
@@ -58,7 +58,7 @@ def is_refused(ssn: Session, task: Task) -> bool:
     """
     if ssn.part(Evictor).pause:
         return True
-    until = ssn.part(EvictionLedger).refused_until(task)
+    until = ssn.part(EvictionRecords).refused_until(task)
     if until <= ssn.steady:
         return False
     ssn.wake_in(until - ssn.steady)
@@ -167,7 +167,7 @@ class PreemptionContext:
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:
         tasks = list(tasks)
         if self.ssn.eviction_policy.protects and len({task.job.queue for task in tasks if task.job is not None}) == 1:
-            by_keys = victim_order.first_to_last(self.ssn, self.ask.task, tasks)
+            by_keys = victim_order.sorted_victims(self.ssn, self.ask.task, tasks)
             if by_keys is not None:
                 return sorted(by_keys, key=partial(_rank, self.ssn))
         less = least_first(self.ssn, self.ask.task)
@@ -222,7 +222,7 @@ class PreemptionContext:
 
     def goes_below_share(self, victims: Sequence[Task]) -> bool:
         """Return whether evicting all these pods would take more from a queue than it holds beyond its share."""
-        return not all_go(self.ssn, knows_shares, self.ask.task, victims)
+        return not plugins_allow_evicting(self.ssn, knows_shares, self.ask.task, victims)
 
     def _sparing(self, tasks: list[Task]) -> list[Task]:
         """Reorder victims so that gangs are broken last.
@@ -380,7 +380,7 @@ def as_things_stand(ssn: Session, preemptor: Task, tasks: Sequence[Task]) -> Ite
     result.
     """
     if not ssn.eviction_policy.protects and not ssn.eviction_policy.whole_gangs:
-        ordered = victim_order.first_to_last(ssn, preemptor, tasks)
+        ordered = victim_order.sorted_victims(ssn, preemptor, tasks)
         if ordered is not None:
             return ordered
     queue = LiveQueue(victim_less(ssn, preemptor), tasks)
@@ -397,7 +397,7 @@ def in_order(ctx: PreemptionContext, victims: Sequence[Task]) -> Iterator[Task]:
         return
     task = ctx.ask.task
     if not ctx.ssn.eviction_policy.protects and not ctx.ssn.eviction_policy.whole_gangs:
-        yield from victim_order.one_after_the_other(ctx.ssn, task, victims)
+        yield from victim_order.in_live_order(ctx.ssn, task, victims)
         return
     queue: LiveQueue[Task] = LiveQueue(least_first(ctx.ssn, task), victims)
     later: list[Task] = []

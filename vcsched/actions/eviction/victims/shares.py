@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from vcsched.actions.placement.fit import may_hold
-from vcsched.cache.writes.evictions import EvictionLedger
+from vcsched.cache.writes.evictions import EvictionRecords
 from vcsched.framework.combining import ABSTAIN
 from vcsched.framework.rule_points import Limit
 from vcsched.model.protection import is_reclaimable
@@ -48,10 +48,10 @@ def limits_go_by_amounts(ssn: Session) -> bool:
 
 def share_lets_go(ssn: Session, reclaimer: Task, victim: Task) -> bool:
     """Return whether every plugin that computes queue shares allows `reclaimer` to evict `victim` now."""
-    return all_go(ssn, knows_shares, reclaimer, [victim])
+    return plugins_allow_evicting(ssn, knows_shares, reclaimer, [victim])
 
 
-def all_go(
+def plugins_allow_evicting(
     ssn: Session, is_asked: Callable[[VictimPolicyTraits], bool], reclaimer: Task, tasks: Sequence[Task]
 ) -> bool:
     """Return whether some of the plugins that vote on reclaim all allow `reclaimer` to evict all `tasks` together.
@@ -76,7 +76,7 @@ def is_claimed_back(ssn: Session, reclaimer: Task, victim: Task) -> bool:
     job = victim.job
     if job is None or not ssn.reclaimable.weighs_queues:
         return False
-    return ssn.preemptive(job.queue, [victim]) and all_go(ssn, weighs_queues, victim, [reclaimer])
+    return ssn.preemptive(job.queue, [victim]) and plugins_allow_evicting(ssn, weighs_queues, victim, [reclaimer])
 
 
 def has_won_from(ssn: Session, victim: Job, queue: Queue) -> bool:
@@ -89,8 +89,8 @@ def has_won_from(ssn: Session, victim: Job, queue: Queue) -> bool:
     If a plugin computes shares, the protection ends after a back-off, because `queue` may deserve more by then. The
     back-off doubles each time.
     """
-    truce = ssn.part(EvictionLedger).truce(victim, queue.name)
-    return truce is not None and (truce.lasts(ssn.steady) or not ssn.reclaimable.weighs_queues)
+    reclaim_pause = ssn.part(EvictionRecords).reclaim_pause(victim, queue.name)
+    return reclaim_pause is not None and (reclaim_pause.lasts(ssn.steady) or not ssn.reclaimable.weighs_queues)
 
 
 def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:

@@ -16,7 +16,7 @@ from vcsched.actions.eviction.search.dry_run import Eviction
 from vcsched.actions.eviction.search.reprieve import reprieve_victims
 from vcsched.actions.eviction.victims.gangs import count_partitions
 from vcsched.actions.eviction.whole_gangs.offers import total_work
-from vcsched.actions.eviction.whole_gangs.plans import GangPlan, concluded, stranded
+from vcsched.actions.eviction.whole_gangs.plans import GangPlan, stranded, undo_into_plan
 from vcsched.actions.eviction.whole_gangs.selection import FEW_OFFERS, Enumeration, Greedy
 from vcsched.actions.eviction.whole_gangs.slots import PendingPods, Slots, freed_by
 from vcsched.columns.journal import EVICT, PIPELINE
@@ -102,7 +102,7 @@ class InDomain:
 
         If they do not, no set of victims that contains it needs to be tried.
         """
-        statement = self._ssn.trial()
+        statement = self._ssn.dry_run()
         is_allowed = offer.evict(self._ctx, statement)
         statement.rollback()
         return is_allowed
@@ -115,7 +115,7 @@ class InDomain:
         return Slots(self._ssn, self._shapes, self._minimum, self._nodes)
 
     def _greedy(self, offers: list[Offer]) -> GangPlan | None:
-        statement, slots = self._ssn.trial(), self._slots()
+        statement, slots = self._ssn.dry_run(), self._slots()
         taken = set(Greedy(self._ctx, slots, offers).evict(statement))
         placed = None if slots.lacking() else self._place()
         if placed is None:
@@ -208,7 +208,7 @@ class InDomain:
         """Try evicting the pods and jobs in `offers` and placing the gang. Return the plan, or None. Everything is
         undone.
         """
-        statement = self._ssn.trial()
+        statement = self._ssn.dry_run()
         # The largest goes last, because only the last eviction may take a queue below its share.
         ordered = sorted(offers, key=lambda offer: offer.size(self._ssn))
         are_allowed = all(offer.evict(self._ctx, statement) for offer in ordered)
@@ -226,6 +226,6 @@ class InDomain:
             node = next(op.node for op in statement.ops if op.kind == PIPELINE)
             victims = [[op.task] for op in statement.ops if op.kind == EVICT]
             if not victims or self._rules.objection(self._ctx, Eviction(node, victims)) is None:
-                return concluded(self._ssn, statement)
+                return undo_into_plan(self._ssn, statement)
         statement.rollback()
         return None

@@ -68,7 +68,7 @@ def is_surplus(task: Task) -> bool:
     return task.job is not None and gangs.spare(task.job) > 0 and not gangs.breaks(task)
 
 
-def offers_of(ctx: PreemptionContext, victims: Iterable[Task], *, allows_whole: bool) -> list[Offer]:
+def eviction_options(ctx: PreemptionContext, victims: Iterable[Task], *, allows_whole: bool) -> list[Offer]:
     """Return the options for evicting these pods: each pod that its job can spare, and each of their jobs as a whole.
 
     Without `allows_whole`, a job that has its minimum is not listed as a whole. The options that destroy the least work

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.actions.eviction.search.cost import priorities_of
 from vcsched.actions.eviction.whole_gangs.planner import GangPlanner
-from vcsched.actions.eviction.whole_gangs.plans import concluded
+from vcsched.actions.eviction.whole_gangs.plans import undo_into_plan
 from vcsched.actions.placement.one_type import single_types
 from vcsched.columns.journal import EVICT
 from vcsched.columns.node_set import ALL_NODES
@@ -33,7 +33,7 @@ def prefer_one_type(rules: VictimRules, job: Job, statement: Statement) -> None:
     if not uniform:
         return
     priority, gpus = _taken(ssn, statement)
-    mixed, planner = concluded(ssn, statement), GangPlanner(rules)
+    mixed, planner = undo_into_plan(ssn, statement), GangPlanner(rules)
     for nodes in uniform:
         other = planner.plan(job, tasks, set(), nodes)
         if other.has_evictions and (taken := _taken(ssn, other))[0] <= priority and taken[1] <= gpus:

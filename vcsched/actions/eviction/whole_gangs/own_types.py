@@ -11,7 +11,7 @@ import numpy as np
 
 from vcsched.actions.eviction.victims.shares import is_claimed_back
 from vcsched.actions.eviction.whole_gangs.planner import GangPlanner
-from vcsched.actions.eviction.whole_gangs.plans import concluded
+from vcsched.actions.eviction.whole_gangs.plans import undo_into_plan
 from vcsched.columns.journal import EVICT
 from vcsched.columns.node_set import NodeSet
 from vcsched.framework.signatures import job_signature
@@ -53,7 +53,7 @@ class OwnTypes:
         claimed = self._claimed(job, statement, {job.queue})
         # The claim of a victim's queue may arise only with the eviction, which it would then prevent for ever.
         is_tolerable = not claimed or not self._claimed(job, statement, {op.task.job.queue for op in statement.ops})
-        first = concluded(ssn, statement)
+        first = undo_into_plan(ssn, statement)
         wanted = total_of([task.request for task in tasks])
         accepted = {column for task in tasks for column in choices(ssn, task)}
         for column in [] if job.partially_bound else sorted(accepted):  # a replacement stays with its gang's type

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from vcsched.actions.eviction.whole_gangs.in_domain import InDomain
-from vcsched.actions.eviction.whole_gangs.offers import offers_of
-from vcsched.actions.eviction.whole_gangs.plans import GangPlan, concluded
+from vcsched.actions.eviction.whole_gangs.offers import eviction_options
+from vcsched.actions.eviction.whole_gangs.plans import GangPlan, undo_into_plan
 from vcsched.actions.eviction.whole_gangs.selection import Enumeration
 from vcsched.actions.eviction.whole_gangs.slots import PendingPods, wanted_pods
 from vcsched.actions.placement.domain_choice import open_domains
@@ -237,7 +237,7 @@ class GangPlanner:
             on_rows = [node for row in rows.tolist() if (node := ssn.cluster_state.node_at[row]) is not None]
             victims = [task for node in on_rows for task, _ in prospects.index.victims_on(node)]
             ssn.search_budget.other_steps += len(victims)
-            offers = offers_of(ctx, victims, allows_whole=self.allows_whole)
+            offers = eviction_options(ctx, victims, allows_whole=self.allows_whole)
             return search.cheapest(offers, self._enumeration, highest)
 
         rows = nodes.among(prospects.rows)
@@ -264,7 +264,8 @@ class GangPlanner:
         """Return whether each node's fit for these pending pods depends only on the pods that run on that node."""
         ssn = self._ssn
         return not any(
-            ssn.search.state(pods.ask).live.looks_far or ssn.limited_by_node(pods.ask.task) for pods in shapes
+            ssn.search.state(pods.ask).live.depends_on_other_nodes or ssn.limited_by_node(pods.ask.task)
+            for pods in shapes
         )
 
     def _is_at_limit(self, tasks: list[Task], minimum: int) -> bool:
@@ -272,7 +273,7 @@ class GangPlanner:
 
         If so, evicting a pod can help even on a node that the tasks cannot use, because that relieves the limit.
         """
-        ssn, statement = self._ssn, self._ssn.trial()
+        ssn, statement = self._ssn, self._ssn.dry_run()
         anywhere = next(iter(ssn.nodes.values()))
         if (types := tasks[0].request.types) is not None and types.scope:  # the node decides which type is charged
             anywhere = ssn.cluster_state.node_at[int(ssn.node_table.alloc[min(types.scope)].argmax())] or anywhere
@@ -290,7 +291,7 @@ class GangPlanner:
     def _part_by_part(
         self, part: GangPart, tasks: list[Task], minimum: int, domain: Domain | None, constraint: Constraint | None
     ) -> GangPlan | None:
-        ssn, statement, wanted = self._ssn, self._ssn.trial(), set(tasks)
+        ssn, statement, wanted = self._ssn, self._ssn.dry_run(), set(tasks)
         placed = 0
         for inner in self._search.in_order(part):
             pending = [task for task in inner.tasks if task in wanted and task.status == PENDING]
@@ -305,6 +306,6 @@ class GangPlanner:
             elif pending and minimum >= len(tasks):
                 break
             if placed >= minimum and (part.title or ssn.job_pipelined(self._job)):
-                return concluded(ssn, statement)
+                return undo_into_plan(ssn, statement)
         statement.rollback()
         return None

@@ -39,7 +39,7 @@ class GangPlan(NamedTuple):
     ops: Plan
 
 
-def concluded(ssn: Session, statement: Statement) -> GangPlan:
+def undo_into_plan(ssn: Session, statement: Statement) -> GangPlan:
     """Undo a statement of evictions and placements, and return its operations with their cost, as a plan that can be
     replayed.
     """

@@ -220,7 +220,9 @@ class ReferenceGangSearch:
         ask = search.ask(task)
         found = search.tolerable(ask, room=True, rows=rows)
         if errors is not None and task.role:
-            found = found[~errors.stand_against(task, np.isin(np.arange(n), rows), np.isin(np.arange(n), found))[found]]
+            found = found[
+                ~errors.closed_to_role(task, np.isin(np.arange(n), rows), np.isin(np.arange(n), found))[found]
+            ]
         idle = found[search.state(ask).idle_ok[found]]
         return search.best(ask, idle if len(idle) else found) if len(found) else None
 

@@ -28,7 +28,7 @@ class Follower(NamedTuple):
     message: Evict
 
 
-class Partings:
+class StaggeredEvictions:
     """Delays all but the first eviction of a vcjob that is evicted whole. `advance` sends those that are due."""
 
     def __init__(self, outbox: Outbox, cluster_state: ClusterState, steady: Callable[[], float]) -> None:

@@ -1,6 +1,6 @@
 """Dry runs that remove some pods and place others, to see what the filters and queue limits would then accept.
 
-The class `Trial` changes the cluster state itself, so every plugin sees the situation as it would be. All of it is
+The class `DryRun` changes the cluster state itself, so every plugin sees the situation as it would be. All of it is
 undone before the session goes on. It has nothing to do with the trials of `plan` and `when`, which run in a forked
 process.
 """
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 
-class Trial:
+class DryRun:
     """A dry run of removals and placements of pods. The caller must call `close`, which undoes them all.
 
     Set `is_complete` if the dry run removes every pod that is expected to end. Only then are the guarantees of queues
@@ -31,12 +31,12 @@ class Trial:
     """
 
     def __init__(self, ssn: Session, *, is_complete: bool = False) -> None:
-        self._ssn, self._outer_trials = ssn, ssn.open_trials
-        self._statement = ssn.trial()
+        self._ssn, self._outer_trials = ssn, ssn.open_dry_runs
+        self._statement = ssn.dry_run()
         self._journal_length = len(ssn.journal)
         self._was_quiet = ssn.accounting.quiet
         ssn.accounting.quiet = True  # no job changes for good, so no status has to be computed again
-        ssn.open_trials += not is_complete
+        ssn.open_dry_runs += not is_complete
 
     def remove(self, task: Task) -> None:
         """Treat a pod as ended: filters no longer see it, and its queue is no longer charged for it."""
@@ -97,4 +97,4 @@ class Trial:
             del self._ssn.journal[self._journal_length :]
         finally:
             self._ssn.accounting.quiet = self._was_quiet
-            self._ssn.open_trials = self._outer_trials
+            self._ssn.open_dry_runs = self._outer_trials

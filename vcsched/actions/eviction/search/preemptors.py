@@ -184,7 +184,7 @@ class PreemptorQueue:
             self._growing.push(job)
 
     def further_pods(self, job: Job) -> int:
-        """Return for how many pods above its minimum a job may evict now, before the next job of the queue is tried."""
+        """Return how many of a job's pods above its minimum may act as preemptors, before the queue's next job."""
         if not self._grows(job) or job.placeable <= job.missing_pods() or not may_grow(self._ssn, job):
             return 0
         return int(not self._ssn.job_starving(job)) if self._waiting or self._growing else PODS_PER_TURN

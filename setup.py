@@ -8,6 +8,7 @@ All other metadata is in pyproject.toml.
 """
 
 import os
+import sys
 from pathlib import Path
 
 from setuptools import setup
@@ -83,7 +84,7 @@ def extensions() -> list:
     wanted = os.environ.get("VCSCHED_COMPILE") or "0"
     if wanted not in ("0", "1"):
         raise SystemExit(f"VCSCHED_COMPILE is {wanted!r}; it must be 0 or 1")
-    if wanted == "0":
+    if wanted == "0" or "dist_info" in sys.argv:  # pip first asks only for the metadata, and mypyc takes minutes
         return []
     from mypyc.build import mypycify
 

@@ -131,7 +131,7 @@ def test_a_job_that_is_cancelled_and_submitted_again_during_a_partition_has_one_
     """`submit` refuses the job as long as the old pod is only terminating, so the user repeats the command."""
     checkpoint = tmp_path / "again"
     mount = volume("again" if name else "unnamed", tmp_path)
-    line = f"submit {POD} {name} -l run=again --gpus 1 {mount} python {writer} {checkpoint}"
+    line = f"submit {POD} {name} --label run=again --gpus 1 {mount} python {writer} {checkpoint}"
     for node, gpus in ("node1", "0"), ("node5", "1"):
         offer_gpus(node, gpus)
     assert (done := user.run(line)).returncode == 0, done

@@ -93,6 +93,8 @@ def extensions() -> list:
     modules = mypycify(sources, opt_level=level, debug_level="0", group_name="vcsched.sessions")
     # On a C file of this size, gcc's check for misleading indentation takes minutes.
     modules[0].extra_compile_args = [*modules[0].extra_compile_args, "-Wno-misleading-indentation"]
+    if level == "0":  # a build for tests: gcc is faster without warnings, and if it seldom collects its garbage
+        modules[0].extra_compile_args += ["-w", "--param=ggc-min-heapsize=2097152"]
     return modules
 
 

@@ -2,8 +2,9 @@
 
 # ruff: noqa: F811
 
-import time
+import os
 from contextlib import ExitStack
+from types import SimpleNamespace
 
 import pytest
 
@@ -76,7 +77,7 @@ def volume(stage):
 
 def submitted(stage, line=UNNAMED):
     """Submit a job, and return its Job."""
-    done = stage.run(line.replace("submit", "submit -o name"))
+    done = stage.run(line.replace("submit", "submit -o name", 1))
     assert done.exit_code == 0, done.output
     name = done.stdout.strip().removeprefix("job.batch/")
     return next(job for job in stage.server.objects("Job", "batch/v1") if job["metadata"]["name"] == name)
@@ -117,31 +118,58 @@ def test_only_what_a_job_writes_decides_whose_successor_it_is(stage, volume, cha
     assert (fingerprint(second) == fingerprint(first)) == is_the_same
 
 
-def test_a_slurm_script_with_files_has_the_same_fingerprint_until_a_file_changes(stage, volume, monkeypatch):
+def test_a_slurm_script_with_files_has_the_same_fingerprint_until_a_file_changes(stage, volume):
     write("job.sh", "#!/bin/sh\n#SBATCH --job-name=train\npython train.py\n")
     write("train.py", "first")
     line = "submit --image a --volume d:/d --file train.py job.sh"
     cancel(stage, first := submitted(stage, line))
-    monkeypatch.setattr(time, "time", lambda now=time.time: now() + 5)
+    os.utime("train.py", (0, 0))
     cancel(stage, second := submitted(stage, line))
     write("train.py", "other")
 
     assert fingerprint(first) == fingerprint(second) != fingerprint(submitted(stage, line))
 
 
-def test_only_the_first_of_identical_jobs_that_run_side_by_side_has_the_fingerprint(stage, volume):
-    assert [bool(fingerprint(submitted(stage))) for _ in range(3)] == [True, False, False]
+def test_a_job_does_not_wait_for_the_pods_of_an_identical_job_that_began_meanwhile(stage, volume, monkeypatch):
+    labels = (job := submitted(stage))["spec"]["template"]["metadata"]["labels"]
+    cancel(stage, job)
+    old, new = (pod(name, template(nodeName="n"), labels=labels) | {"status": {"phase": "Running"}} for name in "ab")
+    stage.server.load([old])
+
+    def replace_pod(_):
+        with connected(Login.load(str(stage.kubeconfig))) as api:
+            api.request("PATCH", "/api/v1/namespaces/default/pods/a/status", {"status": {"phase": "Failed"}})
+        stage.server.load([new])
+
+    monkeypatch.setattr(resubmission, "say", replace_pod)
+
+    assert stage.run(UNNAMED).exit_code == 0
 
 
-def test_identical_jobs_that_are_submitted_at_the_same_moment_do_not_share_a_fingerprint(stage, volume, monkeypatch):
-    first = submitted(stage)
-    looks = iter([lambda *_: set(), resubmission._unfinished_jobs])  # the first look comes before the other Job
-    monkeypatch.setattr(resubmission, "_unfinished_jobs", lambda *given: next(looks)(*given))
+def test_an_unfinished_job_is_found_behind_pages_of_ended_ones(stage, volume, monkeypatch):
+    monkeypatch.setattr(resubmission, "_PAGE", "1")
+    names = sorted(submitted(stage)["metadata"]["name"] for _ in range(3))
 
-    second = submitted(stage)
+    def succeeds_after_the_end_of(*ended):
+        status = {"conditions": [{"type": "Complete", "status": "True"}]}
+        with connected(Login.load(str(stage.kubeconfig))) as api:
+            for name in ended:
+                api.request("PATCH", f"/apis/batch/v1/namespaces/default/jobs/{name}/status", {"status": status})
+        cancel(stage, job := submitted(stage))
+        return "VCSCHED_SUCCEEDS" in [each["name"] for each in runnable(job).container["env"]]
 
-    assert (bool(fingerprint(first)), fingerprint(second)) == (True, None)
-    assert len(stage.names("Job", "batch/v1")) == 2
+    assert (succeeds_after_the_end_of(*names[:2]), succeeds_after_the_end_of(names[2])) == (False, True)
+
+
+@pytest.fixture
+def submit_at(stage, volume, data, monkeypatch):
+    """A function that submits the program that saves at SIGTERM, at a given minute."""
+
+    def submit(minute, flags=""):
+        monkeypatch.setattr(resubmission, "time", SimpleNamespace(time=lambda: 10**9 + 60 * minute))
+        return submitted(stage, f"submit {flags} --image a --volume d:{data} ./saves.py {data}")
+
+    return submit
 
 
 def runnable(job):
@@ -154,10 +182,9 @@ def runnable(job):
 
 @SHELLS
 @pytest.mark.parametrize("again", ["", "--name OLD"])
-def test_a_job_without_a_name_that_is_submitted_again_stops_its_force_deleted_pod(stage, volume, data, shell, again):
-    line = f"submit --image a --volume d:{data} ./saves.py {data}"
-    cancel(stage, first := submitted(stage, line))
-    second = submitted(stage, line.replace("submit", f"submit {again}").replace("OLD", first["metadata"]["name"]))
+def test_a_job_without_a_name_that_is_submitted_again_stops_its_force_deleted_pod(stage, submit_at, data, shell, again):
+    cancel(stage, first := submit_at(0))
+    second = submit_at(2, again.replace("OLD", first["metadata"]["name"]))
 
     with running(runnable(first), "old", shell) as (old, _), running(runnable(second), "new", shell) as (new, _):
         assert stopped(new) == 143
@@ -166,14 +193,55 @@ def test_a_job_without_a_name_that_is_submitted_again_stops_its_force_deleted_po
     assert (data / "checkpoint").read_text() == "new"
 
 
-def test_identical_jobs_and_a_renamed_copy_run_side_by_side_and_leave_no_record(stage, volume, data):
-    line = f"submit --image a --volume d:{data} ./saves.py {data}"
-    first, second = submitted(stage, line), submitted(stage, line)
-    clone = first | {"metadata": first["metadata"] | {"name": "clone"}}
+def test_it_also_stops_the_pod_of_a_cancelled_job_that_had_run_beside_another(stage, submit_at, data):
+    first, second = submit_at(0), submit_at(2)
+    cancel(stage, first)
+    cancel(stage, second)
 
+    with running(runnable(second), "old") as (old, _), running(runnable(submit_at(4)), "new") as (new, _):
+        assert old.wait() == KILLED
+        assert stopped(new) == 143
+
+
+def test_it_waits_for_a_pod_of_its_predecessor_that_has_not_recorded_its_end(stage, submit_at, data):
+    cancel(stage, first := submit_at(0))
+    with running(runnable(first), "old"):
+        pass  # killed without a chance to record that
+    (data / "done").touch()
+
+    log, status = runnable(submit_at(2)).run(pod="new")
+
+    assert ("pod old has not recorded its end" in log, status) == (True, 0)
+
+
+def side_by_side(*jobs):
+    """Run a pod of each job at once, stop them, and return their exit codes."""
     with ExitStack() as stack:
-        jobs = {"a": first, "b": second, "c": clone}
-        containers = [stack.enter_context(running(runnable(job), name))[0] for name, job in jobs.items()]
-        assert [stopped(each) for each in containers] == [143] * 3
+        pods = [stack.enter_context(running(runnable(job), f"pod-{at}"))[0] for at, job in enumerate(jobs)]
+        return [stopped(each) for each in pods]
 
+
+def test_identical_jobs_run_side_by_side_and_leave_no_record(submit_at, data):
+    assert side_by_side(submit_at(0), submit_at(0), submit_at(5)) == [143] * 3
     assert records(data) == []
+
+
+def test_jobs_that_are_submitted_together_and_overlook_each_other_all_run(submit_at, monkeypatch):
+    monkeypatch.setattr(resubmission, "_has_unfinished_job", lambda *_: False)
+
+    assert side_by_side(submit_at(0), submit_at(0.1), submit_at(0)) == [143] * 3
+
+
+def test_renamed_and_restored_copies_of_a_manifest_stop_nothing_and_are_not_stopped(stage, submit_at):
+    cancel(stage, restored := submit_at(0))
+    job = submit_at(5)
+    renamed = job | {"metadata": job["metadata"] | {"name": f"copy-{job['metadata']['name']}"}}
+
+    assert side_by_side(job, renamed, restored) == [143] * 3
+
+
+def test_a_shared_record_that_cannot_be_written_leaves_the_fence_of_the_job_itself(submit_at, data):
+    job = submit_at(0)
+    (data / f".vcsched-fence-{fingerprint(job)}-0").mkdir()
+
+    assert side_by_side(job, job) == [KILLED, 143]

@@ -156,7 +156,7 @@ def prepare(wanted: Obj) -> list[Obj]:
     options.expand_gpu_type(wanted)
     apply_directives(wanted)
     options.complete(wanted)
-    wanted["inputs"] = b"" if given_name else resubmission.inputs_of(wanted, given_env)
+    wanted["inputs"] = "" if given_name else resubmission.inputs_of(wanted, given_env)
     for warning in (*path_warnings(wanted), *time_signal.signal_warnings(wanted)):
         say(f"Warning: {warning}")
     if on_outage := fence.decide(wanted):

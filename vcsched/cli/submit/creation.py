@@ -26,11 +26,8 @@ def create(objects: list[Obj], wanted: Obj) -> tuple[Found, Obj]:
         name_user(objects[0], user_of(cluster))
         planned = _check(cluster, objects[0], wanted)
         deferral.defer(cluster, objects[0])
-        job, *services = objects
-        found = _post_job(cluster, resubmission.succeed_predecessor(cluster, job, wanted))
-        if _withdraw_if_rivalled(cluster, found):
-            found = _post_job(cluster, job)
-        found, refusal = _finish(cluster, found, services, force=wanted["force"], checks_queue="unchecked" in planned)
+        resubmission.succeed_predecessors(cluster, objects[0], wanted)
+        found, refusal = post(cluster, objects, force=wanted["force"], checks_queue="unchecked" in planned)
     return found, {"never": refusal} if refusal else planned
 
 
@@ -48,42 +45,8 @@ def _check(cluster: Cluster, job: Obj, wanted: Obj) -> Obj:
     return {"never": never}
 
 
-def post(cluster: Cluster, objects: list[Obj], *, force: bool) -> tuple[Found, str]:
-    """Create a Job and its Service without further checks. The result and the errors are those of `_finish`."""
-    return _finish(cluster, _post_job(cluster, objects[0]), objects[1:], force=force, checks_queue=False)
-
-
-def _post_job(cluster: Cluster, job: Obj) -> Found:
-    name, namespace = job["metadata"]["name"], job["metadata"]["namespace"]
-    try:
-        return Found(JOB, JOB.resource("v1"), cluster.request("POST", JOB.resource("v1").path(namespace), job))
-    except ApiError as error:
-        if error.reason != "AlreadyExists":
-            raise
-        raise click.ClickException(
-            f"job/{name} already exists, and keeps its name after it has ended; give another --name, or delete it and "
-            f"its logs with `vcsched cancel job/{name} -n {namespace}`"
-        ) from None
-
-
-def _withdraw_if_rivalled(cluster: Cluster, found: Found) -> bool:
-    """Delete a new Job if another Job has the same fingerprint, and return whether it was deleted.
-
-    The Job is also deleted if that check fails or is interrupted, since the user has not been told the Job's name.
-    """
-    has_rival = True
-    try:
-        has_rival = resubmission.has_rival(cluster, found.obj)
-    finally:
-        if has_rival:
-            _withdraw(cluster, found)
-    return has_rival
-
-
-def _finish(
-    cluster: Cluster, found: Found, services: list[Obj], *, force: bool, checks_queue: bool
-) -> tuple[Found, str]:
-    """Create the Service that a new Job owns, and check that the Job gets its pods.
+def post(cluster: Cluster, objects: list[Obj], *, force: bool, checks_queue: bool = False) -> tuple[Found, str]:
+    """Create the Job, and then the Service that the Job owns.
 
     Return the Job, and the reason why its pods are temporarily refused, or "".
 
@@ -93,6 +56,17 @@ def _finish(
     - The pods will never be created.
     - The user interrupts the command. The Service may then be missing, and the user has not been told the Job's name.
     """
+    job, *services = objects
+    name, namespace = job["metadata"]["name"], job["metadata"]["namespace"]
+    try:
+        found = Found(JOB, JOB.resource("v1"), cluster.request("POST", JOB.resource("v1").path(namespace), job))
+    except ApiError as error:
+        if error.reason != "AlreadyExists":
+            raise
+        raise click.ClickException(
+            f"job/{name} already exists, and keeps its name after it has ended; give another --name, or delete it and "
+            f"its logs with `vcsched cancel job/{name} -n {namespace}`"
+        ) from None
     try:
         for service in services:
             _post_service(cluster, service, found.obj["metadata"])

@@ -7,6 +7,7 @@ A ConfigMap would avoid the copies, but the permission to create one can reach b
 load labelled ConfigMaps from all namespaces.
 """
 
+import hashlib
 import io
 import os
 import tarfile
@@ -82,6 +83,17 @@ def pack(names: Sequence[str], script: str, pods: int) -> bytes:
         pass
     which = f" for {pods:,} pods" if most < MOST_BYTES else ""
     raise WrongUseError(f"the script and the compressed files exceed {most >> 10} KiB{which}; {USE_A_VOLUME}")
+
+
+def digest(archive: bytes) -> str:
+    """Return a hash of the paths and contents in a result of `pack`. The times of the files do not count."""
+    total = hashlib.sha256()
+    if archive:
+        with tarfile.open(fileobj=io.BytesIO(archive)) as packed:
+            for entry in packed:
+                file = packed.extractfile(entry) if entry.isfile() else None
+                total.update(repr((entry.name, entry.linkname, file and file.read())).encode())
+    return total.hexdigest()
 
 
 def _archive(names: Sequence[str]) -> bytes:

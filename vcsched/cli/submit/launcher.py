@@ -73,6 +73,11 @@ WAIT_S = 35.0
 
 Within this time, the old pod's fence has killed or paused the old copy of the program.
 """
+APART_S = 60
+"""How much later a job without `--name` must be submitted, so that its fence stops an identical job's pods.
+
+No pod is force-deleted sooner. Jobs that are submitted together may overlook each other, and must all keep running.
+"""
 LOOKUPS = 60
 """How many times a pod tries to resolve another pod's address, once a second, before it uses the host name instead."""
 _TRAITS = {  # of a script, for its prelude
@@ -220,6 +225,7 @@ def _start(wanted: Obj) -> Iterator[str]:
     if fence:
         folders = [folder for each in fence.values() for folder in each]
         times = {"poll_s": f"{POLL_S:g}", "patience": str(PATIENCE), "wait_s": f"{WAIT_S:g}"}
+        times["apart_s"] = str(APART_S)
         yield part("fence", volumes=shlex.join(fence), folders=shlex.join(folders), **times)
     if signal:
         is_for_tasks = "1" if wanted.get("layout") and not signal.is_for_script else ""

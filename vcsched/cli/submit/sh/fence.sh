@@ -5,14 +5,15 @@
 # record says nothing, so that a user who deletes it ends no job.
 #
 # The record has the job's name and not its UID, so a job that is deleted and submitted again replaces the old pods too.
-# A job with a random name keeps a second record under its fingerprint (resubmission.py), unless it is a renamed copy.
+#
+# Jobs with random names also read a `_shared` record, named by their fingerprint (resubmission.py). It is written by
+# a job that found no unfinished identical job when it was submitted, and has that time after the pod's name. So all
+# jobs that were submitted earlier must be over. The margin `_apart_s` spares jobs that were submitted together.
 
-_keys=$VCSCHED_JOB
-[ "${VCSCHED_FINGERPRINT#*-}" != "${VCSCHED_JOB##*-}" ] || _keys="$_keys ${VCSCHED_FINGERPRINT%-*}"
-
-_read_record() { _record=$_prefix$1-$JOB_COMPLETION_INDEX _holder='' _rest=; read -r _holder _rest <"$_record"; }
-_is_ours() { [ "${_holder:-$VCSCHED_POD}" = "$VCSCHED_POD" ]; }
-_is_superseded() { for _key in $_keys; do _read_record $_key; _is_ours || return 0; done; false; }
+_read_shared() { _holder='' _time=0 _rest=; [ -n "$_shared" ] && read -r _holder _time _rest <"$_shared"; }
+_has_successor() { _read_shared && [ "$_time" -ge $((VCSCHED_SUBMITTED + _apart_s)) ]; }
+_is_replaced() { _holder=; read -r _holder _rest <"$_record"; [ "${_holder:-$VCSCHED_POD}" != "$VCSCHED_POD" ]; }
+_is_superseded() { _is_replaced || _has_successor; }
 
 # Signals everything but the watcher, parents first, and again until no process is new. `tee` writes to the volume too.
 _signal_all() (
@@ -52,18 +53,13 @@ _watch() {
   done
 }
 
-# Takes the records in the first of these folders that is writable. A link that the search finds may lead off the volume.
-# Sets `_inherited` to the keys whose records existed, and `_former` to an earlier pod that may still run.
+# Takes the record in the first of these folders that is writable. A link that the search finds may lead off the volume.
 _claim_in() {
   for _folder; do
-    _prefix=${_folder%/}/.vcsched-fence-$VCSCHED_NAMESPACE. _inherited='' _former=
+    _record=${_folder%/}/.vcsched-fence-$VCSCHED_NAMESPACE.$VCSCHED_JOB-$JOB_COMPLETION_INDEX _former='' _has_ended=
     case $_folder in */) [ ! -L "${_folder%/}" ] || continue;; esac
-    for _key in $_keys; do
-      _read_record $_key
-      echo "$VCSCHED_POD" >"$_record" || continue 2
-      [ -z "$_holder" ] || { _inherited="$_inherited $_key"; [ -n "$_rest" ] || _former=$_holder; }
-    done
-    return 0
+    read -r _former _has_ended <"$_record"
+    echo "$VCSCHED_POD" >"$_record" && return
   done
   false
 }
@@ -80,14 +76,25 @@ _claim() {
   false
 }
 
-# The record stays if an earlier pod may still have to find it.
+# A later time at the start means that this Job was restored from a copy of its manifest; it then ignores the record.
+# Sets `_predecessor` to a pod of an earlier job that may still run.
+_claim_shared() {
+  _shared=${VCSCHED_FINGERPRINT:+${_record%/*}/.vcsched-fence-$VCSCHED_FINGERPRINT-$JOB_COMPLETION_INDEX}
+  if _has_successor; then _shared=; fi
+  [ -n "$_shared" ] && [ -n "$VCSCHED_SUCCEEDS" ] || return 0
+  _was_held=$_holder
+  [ -z "$_holder" ] || [ -n "$_rest" ] || [ "$_time" -gt $((VCSCHED_SUBMITTED - _apart_s)) ] || _predecessor=$_holder
+  [ -w "$_shared" ] || rm -f "$_shared" # another user's
+  echo "$VCSCHED_POD $VCSCHED_SUBMITTED" >"$_shared"
+}
+
+# A record stays if an earlier pod may still have to find it.
 _release() {
   [ -n "$_watcher" ] || return 0
   kill -KILL $_watcher
-  for _key in $_keys; do
-    _read_record $_key; _is_ours || continue
-    case "$_inherited " in *" $_key "*) echo "$VCSCHED_POD ended" >"$_record";; *) rm -f "$_record";; esac
-  done
+  if _is_replaced; then :; elif [ -n "$_former" ]; then echo "$VCSCHED_POD ended" >"$_record"; else rm -f "$_record"; fi
+  _read_shared && [ "$_holder" = "$VCSCHED_POD" ] || return 0
+  if [ -n "$_was_held" ]; then echo "$_holder $_time ended" >"$_shared"; else rm -f "$_shared"; fi
 }
 
 if ! command -v sleep >/dev/null; then
@@ -96,8 +103,10 @@ elif ! _claim 2>/dev/null; then
   echo "vcsched: this pod has no fence, since it finds no writable folder in $_volumes; name one with --log-dir," \
     "or mount the volume with :ro" >&2
 else
-  if [ -n "$_former" ]; then
-    echo "vcsched: pod $_former has not recorded its end; in case it still runs, this one waits $_wait_s seconds" >&2
+  _claim_shared 2>/dev/null
+  [ -z "$_former" ] || [ -n "$_has_ended" ] || _predecessor=$_former
+  if [ -n "$_predecessor" ]; then
+    echo "vcsched: pod $_predecessor has not recorded its end; in case it still runs, this one waits $_wait_s seconds" >&2
     trap 'kill $!; exit 143' TERM; sleep $_wait_s & wait $!
   fi
   _watch 2>/dev/null & _watcher=$!

@@ -77,7 +77,8 @@ def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_gro
 def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room) -> None:
     """Move a job's running attempt to get nodes to its next phase, if any, and set when to check the attempt again.
 
-    The attempt fails at its deadline. It fails earlier if no nodes are on their way and one of these holds:
+    The attempt fails at its deadline, which may be extended once while a pool is still growing. It fails earlier if no
+    nodes are on their way and one of these holds:
 
     - The autoscaler has refused the job.
     - The nodes that were ordered for a gang have arrived but do not suffice, and the autoscaler orders no more.

@@ -139,7 +139,7 @@ class Session(Points):
         self.limited.over_capabilities = self.diagnoser.over_capabilities
         self.reservations: Reservations = Reservations()  # the plugin `reservation` replaces them
         self.scale_ups: NodeScaling = NO_SCALING  # replaced on a cluster with an autoscaler
-        self.open_dry_runs = 0  # while a trial is open, queue limits are checked separately from nodes
+        self.open_dry_runs = 0  # while a dry run is open, queue limits are checked separately from nodes
         self.config_maps = cache.config_maps
         self.plugin_state = cache.plugin_state
         self._plugins = plugins

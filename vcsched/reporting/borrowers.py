@@ -37,10 +37,10 @@ class Borrowers:
         self._by_column: dict[int, dict[Queue, float]] = {}
 
     def owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float]:
-        """Return the queues from which `queue` could reclaim the resource `name`, with how much each has borrowed,
-        largest first.
+        """Return the queues that have borrowed the resource `name`, with how much each has borrowed, largest first.
 
-        The result is empty if `queue` would exceed its deserved share with `amount` more.
+        Queues that are not reclaimable are listed too. The result is empty if `queue` would exceed its deserved share
+        with `amount` more.
         """
         return self._owing(queue, name, amount) or {}
 

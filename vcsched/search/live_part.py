@@ -26,9 +26,7 @@ class LivePart:
         self.filters = filters
         self.scores = scores
         self.of_job = [column for column in filters if column.filter.reads == "job"]
-        self.depends_on_other_nodes = len(self.of_job) < len(
-            filters
-        )  # the result for one node may depend on other nodes
+        self.depends_on_other_nodes = len(self.of_job) < len(filters)
         self.is_vectorised = bool(filters) and all(column.filter.vector is not None for column in filters)
         self.refused: BoolArray | None = None  # by any of the filters; None until one has run
 

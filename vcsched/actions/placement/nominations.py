@@ -126,7 +126,8 @@ def _precedence_to_beat(
     """Return the priority that a nominated job must exceed to start on other nodes, instead of waiting for its victims.
 
     The idle nodes should go first to a partially bound gang that could be completed now. The result is the `precedence`
-    of the first such gang in `partially_bound`, which is sorted by precedence, or minus infinity if there is none.
+    of the first such gang in `partially_bound`, which is sorted by precedence, or minus infinity if there is none. It
+    is infinity if `waiting` is empty, and under `firstChoiceStands`.
     """
     if not waiting or ssn.compat.first_choice_stands:
         return inf

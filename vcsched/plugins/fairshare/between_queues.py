@@ -77,8 +77,8 @@ class QueueHistory:
     def first(self, a: Queue, b: Queue) -> int:
         """Compare two queues so that the one that has used less, relative to its weight, borrows first.
 
-        Return 0, which leaves the order to other plugins, if the priorities differ or a queue is below what it
-        deserves.
+        Return 0, which leaves the order to other plugins, if the priorities differ. Also return 0 if a queue is below
+        its amount in every resource that it deserves or is guaranteed.
         """
         if a.priority != b.priority or self._is_owed(a) or self._is_owed(b):
             return 0

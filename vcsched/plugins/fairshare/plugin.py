@@ -174,7 +174,8 @@ class FairShare(Plugin):
     def vote(self, job: Job) -> int:
         """Reject a job's admission if its namespace already holds its fair share of the queue; otherwise abstain.
 
-        Only the resource that `fairshare.resourceKey` names counts. A job that does not request it is never rejected.
+        Only one resource counts, which `fairshare.resourceKey` or the queue's own override of it names. A job that does
+        not request this resource is never rejected.
         """
         queue, ssn = job.queue, self._ssn
         if queue is None or not self._settings.covers(queue.name):

@@ -23,8 +23,8 @@ class Tenant:
     """A namespace or user that has jobs in a queue.
 
     - `held`: what the tenant holds, by resource name. It follows the placements and evictions of a session.
-    - `need`: what the tenant's running and pending pods request of the resource that `fairshare.resourceKey` names, as
-      of the start of the session.
+    - `need`: what the tenant's running and pending pods request of the resource that counts in the queue (see
+      `Settings.key_of`), as of the start of the session.
     """
 
     __slots__ = ("held", "jobs", "need")

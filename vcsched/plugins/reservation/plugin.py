@@ -51,7 +51,8 @@ class Reservation(Plugin):
     Its main arguments are:
 
     - `after`: how long a gang of several nodes waits before it gets a reservation.
-    - `starving-after`: how long any other job waits before it gets one.
+    - `starving-after`: how long a job waits before it gets one whatever its size. Some jobs get one sooner (see
+      `selection`).
     - `learn`: treat the run times of similar pods that have ended as known run times.
     - `lend`: let evictable guests run on reserved nodes.
     """

@@ -36,7 +36,11 @@ DESERVED: Final = 1
 OWNED: Final = 2
 """The entitlement of a job within its queue's own share, and of every job if queues do not borrow."""
 FIRM: Final = 3
-"""The highest entitlement. A reservation with `Rank.is_firm` has it, as do the pods of a partially bound gang."""
+"""The highest entitlement.
+
+A reservation with `Rank.is_firm` has it against pods, but not against other reservations. The pods of a partially bound
+gang have it too.
+"""
 
 HORIZON_S: Final = 7200.0
 """The seconds within which a borrowing job must be expected to start to get a reservation.

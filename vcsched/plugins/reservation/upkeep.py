@@ -65,7 +65,7 @@ class Upkeep:
         self._ranked_at = -1  # `ClusterView.changes` when the reservations were last ranked
         self._freed: list[int] = []  # rows in which resources were freed since the last session
         self._freed_at = -1  # the position in `freed_log` at that time
-        self._queue_versions: dict[Queue, object] = {}  # as of the last trials
+        self._queue_versions: dict[Queue, object] = {}  # as of the last dry runs
 
     # ------------------------------------------------------------------ in each session
 

@@ -43,8 +43,8 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
     """Return why a reclaiming job should wait instead of making the evictions in `statement`, or None if it should
     evict now.
 
-    The statement's operations must not have been undone. `patience_s` is the longest wait, and also how recently a job
-    of each borrowing queue must have ended.
+    The statement's operations must not have been undone. `patience_s` is how recently a job of each borrowing queue
+    must have ended. For a queue that stays within its own share, it is also the longest wait.
     """
     queue, victims = job.queue, [op.task for op in statement.ops if op.kind == EVICT]
     borrowers = {task.job.queue for task in victims if task.job is not None and task.job.queue is not None}

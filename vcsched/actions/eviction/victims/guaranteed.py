@@ -18,7 +18,8 @@ if TYPE_CHECKING:
 def is_guaranteed(cluster_state: ClusterState, usable: Usable, gang: Sequence[Task], reclaimer: Task | None) -> bool:
     """Return whether a gang is protected from reclaim, because evicting it would take its queue below its guarantee.
 
-    There is no protection from a `reclaimer` that only takes back the guarantee of its own queue.
+    There is no protection from a `reclaimer` that only takes back its own queue's guarantee, if that guarantee was lent
+    because an autoscaler can add nodes for the pod.
     """
     queue = gang[0].job.queue if gang[0].job is not None else None
     if queue is None or (reclaimer is not None and _has_lent_guarantee(cluster_state, reclaimer)):

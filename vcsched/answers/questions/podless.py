@@ -30,7 +30,8 @@ def podless(
     """Return a temporary job for each workload of this scheduler that has neither pods nor a PodGroup.
 
     Only workloads whose state is in `states` count. `vcjobs` are suspended or ended vcjobs from the API server, which
-    get a temporary job too. A sharded scheduler returns nothing, because a workload's pods may exist in another shard.
+    get a temporary job too. A sharded scheduler returns only the jobs for `vcjobs`, because a workload's pods may exist
+    in another shard.
     """
     jobs, workloads = cache.cluster_state.jobs, cache.derived.workloads.by_uid
     found = {

@@ -175,7 +175,7 @@ def _pods(job: Job, **changes: object) -> list[Inbound]:
 
 
 def _uncordoned(cluster_state: ClusterState) -> Iterator[Idea]:
-    """Yield suggestions to uncordon a single node, for the first few cordoned nodes, and then to uncordon all nodes."""
+    """Yield suggestions to uncordon each of the first few cordoned nodes, and then all cordoned nodes at once."""
     nodes = []
     for node in cluster_state.nodes_by_name.values():
         if node.obj.spec.unschedulable:

@@ -226,7 +226,7 @@ class Groups:
         """Attach a job to the queue `name`, so that the job takes part in scheduling.
 
         The job is left without a queue if the queue does not exist, if the job waits for other jobs, or if
-        `is_kept_out` is set. It is then listed in `jobs_without_queue`.
+        `is_kept_out` is set. It is then listed in `jobs_without_queue`, unless it still lacks its PodGroup.
         """
         self._forget_waiting(job)
         job.queue_name = name

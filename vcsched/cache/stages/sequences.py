@@ -142,8 +142,8 @@ def _remainders(asked: float, count: int, earlier: list[float]) -> list[float]:
     """Return how much of one resource each of `count` later pods needs on top of what earlier pods free.
 
     The list is in ascending order. Each later pod needs `asked`. `earlier` has one amount for each earlier pod, and
-    these are divided among the later pods. For example, with `asked` 4, `count` 2 and `earlier` [3], the result is [1,
-    4].
+    these are divided among the later pods. For example, with `asked` 4, `count` 2 and `earlier` [3], the result is
+    [1, 4].
     """
     dealt = [0.0] * count
     for used in sorted(earlier, reverse=True) if asked else ():

@@ -201,7 +201,7 @@ class Course:
         """Return whether to run a session, which the replay skips if it cannot have any effect.
 
         A session is needed while a job waits. One is also needed after a job has ended, to learn the job's run time and
-        free its reservation. If the configuration can evict, no session is skipped, because evictions depend on the
+        free its reservation. If the configuration can evict, the result is always True, because evictions depend on the
         queues' demand as the sessions of the last minutes saw it.
         """
         return self._is_owed or self._waits() or self.scheduler.configuration.may_evict

@@ -25,8 +25,8 @@ _FUNCTION = re.compile(
 def with_fixed_stamps(script: Script) -> tuple[Script, list[str]]:
     """Pin each `date` call that builds a name, such as `runs/$(date +%H%M%S)`, to the time of submission.
 
-    Return the changed script, and a warning for each such call that cannot be changed. The calls get the option `-d
-    @SECONDS`, which both GNU and BusyBox accept, so the pod still formats the time in its own time zone.
+    Return the changed script, and a warning for each such call that cannot be changed. The calls get the option
+    `-d @SECONDS`, which both GNU and BusyBox accept, so the pod still formats the time in its own time zone.
     """
     code, option = script.aligned_code, f" -d @{int(time.time())}"
     functions = [range(*each.span()) for each in _FUNCTION.finditer(code)]

@@ -168,7 +168,7 @@ def needs_mark(pod: JobPod, status: Obj) -> bool:
 def has_minimum(job: Job, pods: Collection[JobPod]) -> bool:
     """Return whether a vcjob has enough pods to run, even if its remaining pods cannot be created.
 
-    It must have `minAvailable` pods in all, and at least one pod of each task that has a `minAvailable` of its own.
+    It must have `minAvailable` pods in all, and at least one pod of each task whose `minAvailable` is not 0.
     """
     present = Counter(pod.task for pod in pods if not pod.deleting)
     needed = (task.name for task in job.spec.tasks if task.min_available)

@@ -82,8 +82,8 @@ class SharedStarts:
     async def _simulate_if_due(self, *, is_page: bool) -> None:
         """Start a simulation of the jobs' start times if one is due, and wait for it if it is likely to be quick.
 
-        In a small cluster, every request from a command gets a new simulation. Requests from the web page (`is_page`)
-        do not, because the page asks again at every change.
+        In a small cluster, every request from a command gets a new simulation, unless one is already running. Requests
+        from the web page (`is_page`) do not, because the page asks again at every change.
         """
         last, wait_s = self._last, 0.0
         is_quick = not is_page and self._pods() <= FEW_PODS and last.took_s < QUICK_S

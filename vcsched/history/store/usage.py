@@ -181,7 +181,7 @@ def _hardware(spans: Subquery, since: float) -> Executable:
     """Select for each usage row the GPU-hours and CPU-hours that were lost to failed nodes and devices.
 
     When one pod of a gang is hit, the gang's other pods lose their work too, even if they are not evicted. The last two
-    columns have the hours of those pods alone, which the caller must add to the hours lost to evictions.
+    columns count only the pods that were not evicted. The caller must add those hours to the hours lost to evictions.
     """
     lost, peer, job = runs.alias("lost"), runs.alias("peer"), jobs.alias("gang")
     # The gang's other pods are identified here, not when they end: they can be gone before the node is known to be

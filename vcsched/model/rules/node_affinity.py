@@ -77,8 +77,8 @@ class NodeRule(NamedTuple):
     def is_contradictory(self) -> bool:
         """Whether the required terms contradict themselves on the node's name, so that no node can match.
 
-        An example is a single term that requires two different names. kube-scheduler reports this case as `pod affinity
-        terms conflict`.
+        An example is a single term that requires two different names. kube-scheduler reports this case as
+        `pod affinity terms conflict`.
         """
         return self.pinned is not None and not self.pinned
 

@@ -83,8 +83,9 @@ class FitRecord:
 
     @property
     def summary(self) -> tuple[str, str]:
-        """Two texts: the first reason in `decisive`, and a list of all its reasons, as `5 nodes: 3 Insufficient cpu · 2
-        …`.
+        """Two texts: the first reason in `decisive`, and a list of all its reasons.
+
+        The list has the form `5 nodes: 3 Insufficient cpu · 2 …`.
         """
         if self._summary is None:
             listed = " · ".join([f"{count:,} {reason}" for reason, count in self.decisive.items()])

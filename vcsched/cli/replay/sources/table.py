@@ -1,8 +1,8 @@
 """Reads a job trace in delimited text, such as CSV, as the source of a replay.
 
 A trace is a file of jobs and a file of nodes. The latter is given with `--nodes`, or lies next to the file of jobs.
-Columns are recognised by their titles: generic ones such as `submit` and `gpus`, those of Slurm's `sacct -P` and `sinfo
--N`, and those of Alibaba's cluster-trace-gpu-v2023.
+Columns are recognised by their titles: generic ones such as `submit` and `gpus`, those of Slurm's `sacct -P` and
+`sinfo -N`, and those of Alibaba's cluster-trace-gpu-v2023.
 """
 
 import math

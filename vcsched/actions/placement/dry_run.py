@@ -31,7 +31,7 @@ class DryRun:
     """
 
     def __init__(self, ssn: Session, *, is_complete: bool = False) -> None:
-        self._ssn, self._outer_trials = ssn, ssn.open_dry_runs
+        self._ssn, self._outer_dry_runs = ssn, ssn.open_dry_runs
         self._statement = ssn.dry_run()
         self._journal_length = len(ssn.journal)
         self._was_quiet = ssn.accounting.quiet
@@ -97,4 +97,4 @@ class DryRun:
             del self._ssn.journal[self._journal_length :]
         finally:
             self._ssn.accounting.quiet = self._was_quiet
-            self._ssn.open_dry_runs = self._outer_trials
+            self._ssn.open_dry_runs = self._outer_dry_runs

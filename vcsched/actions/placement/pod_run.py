@@ -251,7 +251,7 @@ class PodRun:
         reasons.conditions.append(self._share_condition(job, task, placed))
         if not reasons.is_over_share:
             reasons.is_over_share = True
-            reasons.share_speaker = ssn.allocatable.explainer(job.queue, task) or ssn.overused.explainer(job.queue)
+            reasons.share_explainer = ssn.allocatable.explainer(job.queue, task) or ssn.overused.explainer(job.queue)
 
     def _no_node(self, ask: Ask, nodes: NodeSet, given: NodeSet, reasons: Reasons) -> FitRecord:
         """Return why no node takes a task, and add retry conditions to `reasons`.

@@ -24,14 +24,14 @@ class Reasons:
     - `conditions`: the job is retried when one of these is met. An entry of None is met by any change.
     """
 
-    __slots__ = ("attempts", "conditions", "fits", "gated", "is_over_share", "replaces", "share_speaker", "topology")
+    __slots__ = ("attempts", "conditions", "fits", "gated", "is_over_share", "replaces", "share_explainer", "topology")
 
     def __init__(self) -> None:
         self.fits: dict[Task, FitRecord] = {}
         self.attempts: dict[Task, Attempt] = {}
         self.conditions: list[RetryCondition | None] = []
         self.is_over_share = False
-        self.share_speaker: Callable[[], str | Why] | None = None  # the explanation of the plugin that refused
+        self.share_explainer: Callable[[], str | Why] | None = None  # the explanation of the plugin that refused
         self.gated: Task | None = None  # fits its queue, but has the queue's gate
         self.topology: Why | None = None
         self.replaces = False  # the reasons of the job's earlier turns no longer hold
@@ -59,6 +59,6 @@ class Reasons:
         if self.gated is not None:
             ssn.refusals.by_queue_gate(self.gated)
         elif self.is_over_share and job.refusal is None:
-            ssn.refusals.of_amounts(job, self.share_speaker)
+            ssn.refusals.of_amounts(job, self.share_explainer)
         elif self.topology is not None and job.refusal is None:
             ssn.refusals.by_topology(job, self.topology)

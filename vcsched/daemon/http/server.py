@@ -207,9 +207,9 @@ def _handler(route: Route, connections: Connections) -> Callable[[web.Request], 
 
 def _asked(request: web.Request, transport: asyncio.Transport, body: str) -> Asked:
     peer = transport.get_extra_info("peername")
-    can_update_single_rows = not isinstance(peer, tuple) or ip_address(peer[0].partition("%")[0]).is_loopback
+    is_near = not isinstance(peer, tuple) or ip_address(peer[0].partition("%")[0]).is_loopback
     proxied = request.headers.get(TOKEN_HEADER, "").strip()
-    is_local = can_update_single_rows and not proxied and not _is_from_a_website(request)
+    is_local = is_near and not proxied and not _is_from_a_website(request)
     is_browser = any(name in request.headers for name in ("Origin", "Referer", "Sec-Fetch-Site"))
     return Asked(
         request.query,

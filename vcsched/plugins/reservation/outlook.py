@@ -42,7 +42,7 @@ class Outlook:
 
     def __init__(self, ssn: Session, ends_of: EndsOf) -> None:
         self._ssn, self._ends_of = ssn, ends_of
-        self._position, self._credit_changes = ssn.cluster.room_log.position, ssn.cluster.lengths.estimate_changes
+        self._position, self._estimate_changes = ssn.cluster.room_log.position, ssn.cluster.lengths.estimate_changes
         self._ends: dict[int, Ends] = {}
         self._never_ending: dict[int, dict[int, float]] = {}
 
@@ -50,9 +50,9 @@ class Outlook:
         """Drop the entries of the nodes that have changed. Call it before reading the cache."""
         log, estimate_changes = self._ssn.cluster.room_log, self._ssn.cluster.lengths.estimate_changes
         changed = (
-            log.since(self._position, self._ssn.node_table.n) if estimate_changes == self._credit_changes else None
+            log.since(self._position, self._ssn.node_table.n) if estimate_changes == self._estimate_changes else None
         )
-        self._position, self._credit_changes = log.position, estimate_changes
+        self._position, self._estimate_changes = log.position, estimate_changes
         if changed is None:
             self._ends, self._never_ending = {}, {}
         for row in changed or ():

@@ -88,12 +88,12 @@ class Outcomes:
         """Treat a job's workload as completed. For simulations, which have no controller that would report it."""
         self._assumed.update([(job.namespace, name) for _, name in self.names.get(job, set())])
 
-    def of(self, name: Name, *, deserved_by_gpu_type: bool) -> dict[str, str]:
+    def of(self, name: Name, *, with_parts: bool) -> dict[str, str]:
         """Return the outcome of each workload with this (namespace, name), by lower-case kind.
 
         An outcome is one of `ENDS`, or `GOES_ON` if the workload has not ended, or `UNWATCHED` if the scheduler cannot
         see its status. A workload can have the same name as its controller, like the submitter Job of a RayJob. Such a
-        workload is included only if `deserved_by_gpu_type` is set.
+        workload is included only if `with_parts` is set.
         """
         derived, found = self._cache.derived, dict[str, str]()
         for kind, job in self._jobs.get(name, {}):
@@ -110,7 +110,7 @@ class Outcomes:
         for source in kinds.BY_NAME.values():
             if source.reader is not None and (owner := derived.workloads.by_name.get((source.name, name[0], name[1]))):
                 found[source.kind.lower()] = self._by_status(owner)
-                if not deserved_by_gpu_type and any(ref.name == name[1] for ref in owner.metadata.owner_references):
+                if not with_parts and any(ref.name == name[1] for ref in owner.metadata.owner_references):
                     del found[source.kind.lower()]
         return {kind: COMPLETED if each == GOES_ON and name in self._assumed else each for kind, each in found.items()}
 

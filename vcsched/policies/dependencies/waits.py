@@ -111,7 +111,7 @@ class Dependencies(Policy):
         if (namespace, name) in self._gone_at:  # its replacement is replaced
             self._gone_at[namespace, name] = self._cache.steady() + REPLACEMENT_S
         if message.kind in (Pod, PodGroup, VolcanoJob, Workload):
-            found = self.outcomes.of((namespace, name), deserved_by_gpu_type=False)
+            found = self.outcomes.of((namespace, name), with_parts=False)
             if ended := {kind: outcome for kind, outcome in found.items() if outcome in ENDS}:
                 self._departed[namespace, name] = self._cache.clock(), ended
                 if len(self._departed) > _MOST_DEPARTED:
@@ -178,7 +178,7 @@ class Dependencies(Policy):
             return False
         before = self._read.get(name)
         self._read[name] = (
-            self.outcomes.of(name, deserved_by_gpu_type=True),
+            self.outcomes.of(name, with_parts=True),
             self._departed.get(name),
             self.outcomes.is_suspended(name),
         )
@@ -244,9 +244,7 @@ class Dependencies(Policy):
             note = self._suspension_text(job, wanted)
             return messages.WAITS(job=wanted.target, end="end" if wanted.takes_any_end else "succeed", others=note)
         if outcome != COMPLETED and not wanted.takes_any_end:
-            exists = outcome != DELETED and bool(
-                found.keys() & self.outcomes.of(name, deserved_by_gpu_type=True).keys()
-            )
+            exists = outcome != DELETED and bool(found.keys() & self.outcomes.of(name, with_parts=True).keys())
             remedy = "cancel that and submit it" if exists else "submit that"
             return messages.UNSUCCESSFUL(job=wanted.target, fate=_FATES[outcome], remedy=remedy)
         progress.met.add(wanted.text)
@@ -282,7 +280,7 @@ class Dependencies(Policy):
         A job that was deleted before `job` was created does not count.
         """
         name = job.namespace, wanted.name
-        found = self.outcomes.of(name, deserved_by_gpu_type=bool(wanted.kind))
+        found = self.outcomes.of(name, with_parts=bool(wanted.kind))
         if name in self._departed:
             deleted, ended = self._departed[name]
             stamps = [each.metadata.creation_timestamp for each in origin.owners[:1]]

@@ -86,7 +86,7 @@ class TimeLimits(Policy):
             self.next_due = min([due for due in self._due.values() if due > now], default=inf)
         for job in jobs:
             with state.object_faults.isolate(job):
-                self.judge(job, now)
+                self._update(job, now)
 
     def _read_queues(self) -> dict[Job, None]:
         """Read the settings of all queues, and return the jobs for which they have changed."""
@@ -110,7 +110,7 @@ class TimeLimits(Policy):
         changed = [name for name in queues if self.times.get(name) != before.get(name)]
         return {job: None for name in changed for job in queues[name].jobs.values()}
 
-    def judge(self, job: Job, now: float) -> None:
+    def _update(self, job: Job, now: float) -> None:
         """Update the time that a job has run, and set `Task.limit_s` of its pods.
 
         Also warn the job if it nears its time limit, and stop it at the limit. Simulations skip these two steps.

@@ -3,6 +3,7 @@
 # ruff: noqa: F811
 
 import os
+import signal
 from contextlib import ExitStack
 from types import SimpleNamespace
 
@@ -245,3 +246,24 @@ def test_a_shared_record_that_cannot_be_written_leaves_the_fence_of_the_job_itse
     (data / f".vcsched-fence-{fingerprint(job)}-0").mkdir()
 
     assert side_by_side(job, job) == [KILLED, 143]
+
+
+def test_a_pod_that_ran_beside_another_is_stopped_even_if_it_wakes_after_its_successors_end(stage, submit_at, data):
+    first, second = submit_at(0), submit_at(2)
+    cancel(stage, first)
+    cancel(stage, second)
+
+    with running(runnable(second), "old") as (old, _):
+        os.killpg(old.pid, signal.SIGSTOP)
+        assert side_by_side(submit_at(4)) == [143]
+        os.killpg(old.pid, signal.SIGCONT)
+
+        assert stopped(old) == KILLED
+    assert (data / "checkpoint").read_text() == "pod-0"
+
+
+def test_the_spelling_of_paths_does_not_change_the_fingerprint(stage, volume):
+    write("job.sh", "#!/bin/sh\ntrain\n")
+    lines = "d:/d --log-dir /d/l job.sh", "d:/d/ --log-dir /d/l/ ./job.sh", "d:/d --log-dir /d/l --script job.sh"
+
+    assert len({fingerprint(submitted(stage, f"submit --image a --volume {line}")) for line in lines}) == 1

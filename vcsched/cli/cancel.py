@@ -100,7 +100,7 @@ def _against_two_writers(found: Found) -> str:
         return f", so {_OTHER_PATHS}"
     how = f"with --name {found.obj['metadata']['name']} and the same volumes"
     if keys.FINGERPRINT in mapping(found.obj, "metadata.labels"):
-        how = f"with the same command, or {how}"
+        how += ", or with the same command once all identical jobs have ended"
     return f". Submit again {how}, so that the fence stops it; or {_OTHER_PATHS}"
 
 

@@ -12,6 +12,7 @@ the launcher's fence stops it (see `fence`).
 import hashlib
 import json
 import time
+from posixpath import normpath
 
 import click
 
@@ -32,7 +33,6 @@ STOP_S = 45.0
 It is somewhat more than the default grace period.
 """
 _JOBS = JOB.resource("v1")
-_INPUTS = ("image", "script", "command", "volumes", "secrets", "workdir", "log_dir", "labels")
 _PAGE = "50"  # a sweep may have thousands of identical jobs, and one unfinished job is enough
 
 
@@ -41,8 +41,11 @@ def inputs_of(wanted: Obj, env: dict[str, str]) -> str:
 
     The queue, resources and times are left out, because users often change those when they submit a job again.
     """
-    array = wanted["array"] and wanted["array"].text
-    return json.dumps([env, array, files.digest(wanted["archive"]), *map(wanted.get, _INPUTS)], sort_keys=True)
+    script, array = wanted["script"], wanted["array"]
+    program = wanted["image"], script and script.text, wanted["command"], files.digest(wanted["archive"])
+    mounts = [(each.name, normpath(each.path)) for each in (*wanted["volumes"], *wanted["secrets"])]
+    folders = [normpath(wanted[name] or "") for name in ("workdir", "log_dir")]
+    return json.dumps([program, env, sorted(mounts), folders, array and array.text, wanted["labels"]], sort_keys=True)
 
 
 def succeed_predecessors(cluster: Cluster, job: Obj, wanted: Obj) -> None:

@@ -12,6 +12,11 @@
 
 _read_shared() { _holder='' _time=0 _rest=; [ -n "$_shared" ] && read -r _holder _time _rest <"$_shared"; }
 _has_successor() { _read_shared && [ "$_time" -ge $((VCSCHED_SUBMITTED + _apart_s)) ]; }
+# Any other job fills a missing record with the time 0, which stops nobody. A successor then knows that it may still run.
+# It must neither overwrite a successor's record, nor return one that `_release` has just removed.
+_mark_shared() {
+  [ -z "$_shared" ] || [ -e "$_shared" ] || ! _is_alive "${_watcher:-$$}" || (set -C; echo "$VCSCHED_POD 0" >"$_shared")
+}
 _is_replaced() { _holder=; read -r _holder _rest <"$_record"; [ "${_holder:-$VCSCHED_POD}" != "$VCSCHED_POD" ]; }
 _is_superseded() { _is_replaced || _has_successor; }
 
@@ -29,7 +34,7 @@ _resume() {
 }
 
 _enforce() {
-  _is_superseded || return 0
+  _is_superseded || { _mark_shared; return 0; }
   echo "vcsched: pod $_holder has replaced this one, so its program is killed"
   _signal_all KILL
 }
@@ -60,6 +65,7 @@ _claim_in() {
     case $_folder in */) [ ! -L "${_folder%/}" ] || continue;; esac
     read -r _former _has_ended <"$_record"
     echo "$VCSCHED_POD" >"$_record" && return
+    [ -s "$_record" ] || rm -f "$_record" # a full volume takes an empty file
   done
   false
 }
@@ -81,7 +87,7 @@ _claim() {
 _claim_shared() {
   _shared=${VCSCHED_FINGERPRINT:+${_record%/*}/.vcsched-fence-$VCSCHED_FINGERPRINT-$JOB_COMPLETION_INDEX}
   if _has_successor; then _shared=; fi
-  [ -n "$_shared" ] && [ -n "$VCSCHED_SUCCEEDS" ] || return 0
+  [ -n "$_shared" ] && [ -n "$VCSCHED_SUCCEEDS" ] || { _mark_shared; return 0; }
   _was_held=$_holder
   [ -z "$_holder" ] || [ -n "$_rest" ] || [ "$_time" -gt $((VCSCHED_SUBMITTED - _apart_s)) ] || _predecessor=$_holder
   [ -w "$_shared" ] || rm -f "$_shared" # another user's

@@ -36,7 +36,7 @@ _resume() {
 _enforce() {
   _is_superseded || { _mark_shared; return 0; }
   echo "vcsched: pod $_holder has replaced this one, so its program is killed"
-  _signal_all KILL
+  _signal_all KILL; _was_killed=1
 }
 
 # A node that is cut off from the volume cannot read the record, and its program would write before it is killed once

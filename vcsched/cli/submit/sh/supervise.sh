@@ -17,6 +17,8 @@ _is_lost() { [ -n "$BASH" ] && [ ! -e /proc/$_child ] && [ -e /proc/$$ ] && _has
 while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ] && ! _is_lost; do :; done
 trap '' HUP INT QUIT TERM USR1 USR2
 
+# Bash may have lost the status of a command that the fence has killed.
+[ -z "$_was_killed" ] || _status=137
 # A command that was stopped does not succeed, or Kubernetes would count it as done after an eviction.
 [ "$_status" != 0 ] || [ -z "$_stopped" ] || _status=143
 # A container ends with its first process, so that waits for all that got SIGTERM, or they would lose their grace period.

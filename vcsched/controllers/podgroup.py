@@ -263,7 +263,7 @@ class PodGroupController:
     def _job_changed(self, old: Obj | None, new: Obj | None) -> None:
         """Schedule a Job's PodGroup to be moved to another queue if the Job's queue annotation was edited.
 
-        A mere difference between the Job and its PodGroup causes no move, since somebody may have set the queue
+        A mere difference between the Job and its PodGroup causes no move, since a user may have set the queue
         directly on the PodGroup.
         """
         if old and new and annotations_of(old).get(keys.QUEUE_NAME) != annotations_of(new).get(keys.QUEUE_NAME):

@@ -5,6 +5,7 @@
 import os
 import signal
 from contextlib import ExitStack
+from itertools import permutations
 from types import SimpleNamespace
 
 import pytest
@@ -104,6 +105,23 @@ def test_the_same_command_without_a_name_is_refused_while_the_old_pod_may_run(st
     assert (done.exit_code, "lost" in done.stderr, "cut-off" in done.stderr) == (1, True, True)
     assert stage.names("Job", "batch/v1") == []
     assert stage.run(f"{line} --seed 2").exit_code == 0
+
+
+def test_a_job_that_is_submitted_while_another_waits_for_the_old_pod_waits_too(stage, volume, monkeypatch):
+    labels = (job := submitted(stage))["spec"]["template"]["metadata"]["labels"]
+    cancel(stage, job)
+    stage.server.load([pod("lost", template(nodeName="cut-off"), labels=labels) | {"status": {"phase": "Running"}}])
+    meanwhile = []
+
+    def submit_another(_):
+        monkeypatch.setattr(resubmission, "say", lambda _: None)
+        meanwhile.append(stage.run(UNNAMED))
+
+    monkeypatch.setattr(resubmission, "say", submit_another)
+
+    assert stage.run(UNNAMED).exit_code == 1
+    assert [(done.exit_code, "lost" in done.stderr) for done in meanwhile] == [(1, True)]
+    assert stage.names("Job", "batch/v1") == []
 
 
 @pytest.mark.parametrize(
@@ -222,9 +240,32 @@ def side_by_side(*jobs):
         return [stopped(each) for each in pods]
 
 
-def test_identical_jobs_run_side_by_side_and_leave_no_record(submit_at, data):
-    assert side_by_side(submit_at(0), submit_at(0), submit_at(5)) == [143] * 3
+@pytest.mark.parametrize("order", list(permutations(range(3))), ids=str)
+def test_identical_jobs_run_side_by_side_in_any_order_and_leave_no_record(submit_at, data, order):
+    jobs = submit_at(0), submit_at(0), submit_at(5)
+
+    assert side_by_side(*(jobs[at] for at in order)) == [143] * 3
     assert records(data) == []
+
+
+def test_a_job_does_not_wait_for_a_later_identical_one_that_has_started_first(submit_at, data):
+    first, second = submit_at(0), submit_at(5)
+
+    with running(runnable(second), "later"), runnable(first).start(0, "sh", pod="earlier") as container:
+        line = container.stdout.readline()
+        stopped(container)
+
+    assert line.startswith("up ")
+
+
+@pytest.mark.parametrize(("role", "status"), [("successor", KILLED), ("ended", KILLED), ("peer", 143)])
+def test_version_1_of_the_shared_record_is_read(submit_at, data, role, status):
+    job = submit_at(0)
+
+    with running(runnable(job), "old") as (old, _):
+        (data / f".vcsched-fence-v1-{fingerprint(job)}-0").write_text(f"train-x7k2p-0-abcde 1000000300 {role}\n")
+
+        assert stopped(old) == status
 
 
 def test_jobs_that_are_submitted_together_and_overlook_each_other_all_run(submit_at, monkeypatch):
@@ -243,7 +284,7 @@ def test_renamed_and_restored_copies_of_a_manifest_stop_nothing_and_are_not_stop
 
 def test_a_shared_record_that_cannot_be_written_leaves_the_fence_of_the_job_itself(submit_at, data):
     job = submit_at(0)
-    (data / f".vcsched-fence-{fingerprint(job)}-0").mkdir()
+    (data / f".vcsched-fence-v1-{fingerprint(job)}-0").mkdir()
 
     assert side_by_side(job, job) == [KILLED, 143]
 

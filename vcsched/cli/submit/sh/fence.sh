@@ -6,17 +6,17 @@
 #
 # The record has the job's name and not its UID, so a job that is deleted and submitted again replaces the old pods too.
 #
-# Jobs with random names also read a `_shared` record, named by their fingerprint (resubmission.py). It is written by
-# a job that found no unfinished identical job when it was submitted, and has that time after the pod's name. So all
-# jobs that were submitted earlier must be over. The margin `_apart_s` spares jobs that were submitted together.
+# Jobs with random names also read a `_shared` record, named by their fingerprint (resubmission.py). It has a pod's name,
+# the time when its job was submitted, and a role. A `successor` found no unfinished identical job at that time, so all
+# earlier jobs must be over. The role becomes `ended` with the pod. The margin `_apart_s` spares jobs that were
+# submitted together.
 
-_read_shared() { _holder='' _time=0 _rest=; [ -n "$_shared" ] && read -r _holder _time _rest <"$_shared"; }
-_has_successor() { _read_shared && [ "$_time" -ge $((VCSCHED_SUBMITTED + _apart_s)) ]; }
-# Any other job fills a missing record with the time 0, which stops nobody. A successor then knows that it may still run.
+_read_shared() { _holder='' _time=0 _role=; [ -n "$_shared" ] && read -r _holder _time _role <"$_shared"; }
+_has_successor() { _read_shared && [ "$_role" != peer ] && [ "$_time" -ge $((VCSCHED_SUBMITTED + _apart_s)) ]; }
+_write_shared() { echo "$VCSCHED_POD $VCSCHED_SUBMITTED $1" >"$_shared"; }
+# Any other job fills a missing record as a `peer`, which stops nobody. A successor then knows that it may still run.
 # It must neither overwrite a successor's record, nor return one that `_release` has just removed.
-_mark_shared() {
-  [ -z "$_shared" ] || [ -e "$_shared" ] || ! _is_alive "${_watcher:-$$}" || (set -C; echo "$VCSCHED_POD 0" >"$_shared")
-}
+_mark_shared() { [ -z "$_shared" ] || [ -e "$_shared" ] || ! _is_alive "${_watcher:-$$}" || (set -C; _write_shared peer); }
 _is_replaced() { _holder=; read -r _holder _rest <"$_record"; [ "${_holder:-$VCSCHED_POD}" != "$VCSCHED_POD" ]; }
 _is_superseded() { _is_replaced || _has_successor; }
 
@@ -85,13 +85,17 @@ _claim() {
 # A later time at the start means that this Job was restored from a copy of its manifest; it then ignores the record.
 # Sets `_predecessor` to a pod of an earlier job that may still run.
 _claim_shared() {
-  _shared=${VCSCHED_FINGERPRINT:+${_record%/*}/.vcsched-fence-$VCSCHED_FINGERPRINT-$JOB_COMPLETION_INDEX}
+  _shared=${VCSCHED_FINGERPRINT:+${_record%/*}/.vcsched-fence-v1-$VCSCHED_FINGERPRINT-$JOB_COMPLETION_INDEX}
   if _has_successor; then _shared=; fi
   [ -n "$_shared" ] && [ -n "$VCSCHED_SUCCEEDS" ] || { _mark_shared; return 0; }
   _was_held=$_holder
-  [ -z "$_holder" ] || [ -n "$_rest" ] || [ "$_time" -gt $((VCSCHED_SUBMITTED - _apart_s)) ] || _predecessor=$_holder
+  if [ "$_time" -le $((VCSCHED_SUBMITTED - _apart_s)) ]; then
+    [ "$_role" = ended ] || _predecessor=$_holder
+  elif [ "$_role" = peer ]; then
+    _was_held= # this pod does not stop that one
+  fi
   [ -w "$_shared" ] || rm -f "$_shared" # another user's
-  echo "$VCSCHED_POD $VCSCHED_SUBMITTED" >"$_shared"
+  _write_shared successor
 }
 
 # A record stays if an earlier pod may still have to find it.
@@ -100,7 +104,7 @@ _release() {
   kill -KILL $_watcher
   if _is_replaced; then :; elif [ -n "$_former" ]; then echo "$VCSCHED_POD ended" >"$_record"; else rm -f "$_record"; fi
   _read_shared && [ "$_holder" = "$VCSCHED_POD" ] || return 0
-  if [ -n "$_was_held" ]; then echo "$_holder $_time ended" >"$_shared"; else rm -f "$_shared"; fi
+  if [ -n "$_was_held" ]; then _write_shared ended; else rm -f "$_shared"; fi
 }
 
 if ! command -v sleep >/dev/null; then

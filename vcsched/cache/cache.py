@@ -26,7 +26,7 @@ from vcsched.cache.held.kind import HeldResource
 from vcsched.cache.held.resources import HeldResources
 from vcsched.cache.held.types import ResourceTypes
 from vcsched.cache.options import CacheOptions
-from vcsched.cache.policy import Policy
+from vcsched.cache.policy import Policy, tell_policies
 from vcsched.cache.queues.namespace_queues import NamespaceQueues
 from vcsched.cache.shards import Shards
 from vcsched.cache.stages.placeholders import Placeholders
@@ -138,8 +138,8 @@ class SchedulerCache:
         self.receivers: dict[type, Callable[[Any], None]] = {}  # policies' message handlers, by message class
         self.policies = [self.cluster_state.add_part(policy(self)) for policy in policies]
         # These run for every event, so the policies that do not define them are left out.
-        self._on_arrival = [each.arrived for each in self.policies if type(each).arrived is not Policy.arrived]
-        self._on_deletion = [each.leaves for each in self.policies if type(each).leaves is not Policy.leaves]
+        self._on_arrival = [each for each in self.policies if type(each).arrived is not Policy.arrived]
+        self._on_deletion = [each for each in self.policies if type(each).leaves is not Policy.leaves]
         self.hold_reasons = [
             each.hold_reason for each in self.policies if type(each).hold_reason is not Policy.hold_reason
         ]
@@ -232,7 +232,7 @@ class SchedulerCache:
 
     def _read(self, obj: Any) -> None:
         flaw = self._handlers[type(obj)].upsert(self, obj) or ""
-        _call_all(self._on_arrival, obj)
+        tell_policies(self._on_arrival, lambda policy: policy.arrived(obj))
         if not flaw and not self.refused:  # the usual case: no flaw to report or to clear
             return
         resource = KINDS[type(obj)]
@@ -277,7 +277,7 @@ class SchedulerCache:
         subject = self._subject_of(message.kind, message.key, message.uid)
         try:
             try:
-                _call_all(self._on_deletion, message)
+                tell_policies(self._on_deletion, lambda policy: policy.leaves(message))
             finally:  # or a pod would hold its node for ever
                 self._handlers[message.kind].delete(self, message.key, message.uid)
         except Exception as error:
@@ -472,18 +472,6 @@ class SchedulerCache:
     def revert(self, task: Task) -> None:
         """Undo a bind or eviction that failed for good: the task gets the status that its pod shows."""
         pods.revert(self, task)
-
-
-def _call_all[T](functions: Iterable[Callable[[T], None]], argument: T) -> None:
-    """Call every function, also after one has failed, and then raise the first error."""
-    first: Exception | None = None
-    for function in functions:
-        try:
-            function(argument)
-        except Exception as error:
-            first = first or error
-    if first is not None:
-        raise first
 
 
 def _reference_to(obj: Any) -> Reference:

@@ -12,7 +12,6 @@ if TYPE_CHECKING:
     from vcsched.kube.link import Deleted
     from vcsched.kube.objects import Pod
     from vcsched.model.node import Node
-    from vcsched.model.object_faults import Isolation
     from vcsched.model.task import Task
 
 
@@ -71,10 +70,13 @@ class Policy:
         """
 
 
-def tell_policies(cache: SchedulerCache, isolation: Isolation, call: Callable[[Policy], None]) -> None:
-    """Call one method of every policy. An error stops the object of `isolation`, but not the other policies or the
-    caller.
-    """
-    for policy in cache.policies:
-        with isolation:
+def tell_policies(policies: list[Policy], call: Callable[[Policy], None]) -> None:
+    """Pass each policy to `call`, also after an error, and then raise the first error."""
+    first: Exception | None = None
+    for policy in policies:
+        try:
             call(policy)
+        except Exception as error:
+            first = first or error
+    if first is not None:
+        raise first

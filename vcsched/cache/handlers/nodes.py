@@ -85,7 +85,8 @@ def write_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None 
     cache.accounting.set_capacity(node, with_oversubscription | offered, plain | offered)
     for kind in state.held.kinds:
         kind.capacity_written(node)
-    tell_policies(cache, state.object_faults.isolate(node), lambda policy: policy.node_changed(node))
+    with state.object_faults.isolate(node):
+        tell_policies(cache.policies, lambda policy: policy.node_changed(node))
     return are_new
 
 
@@ -112,7 +113,8 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
     for kind in cluster_state.held.kinds:
         kind.node_gone(node)
     cluster_state.gpu_types.read_node(node, {})
-    tell_policies(cache, cluster_state.object_faults.isolate(node), lambda each: each.node_changed(node, is_gone=True))
+    with cluster_state.object_faults.isolate(node):
+        tell_policies(cache.policies, lambda each: each.node_changed(node, is_gone=True))
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None
     del cluster_state.nodes_by_name[node.name]

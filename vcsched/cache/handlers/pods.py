@@ -463,8 +463,10 @@ def revert(cache: SchedulerCache, task: Task) -> None:
 
 
 def _note_end(cache: SchedulerCache, task: Task, pod: Pod) -> None:
-    tell_policies(cache, cache.cluster_state.object_faults.isolate_pod(task), lambda each: each.pod_ended(task, pod))
+    with cache.cluster_state.object_faults.isolate_pod(task):
+        tell_policies(cache.policies, lambda each: each.pod_ended(task, pod))
 
 
 def _note_termination(cache: SchedulerCache, task: Task) -> None:
-    tell_policies(cache, cache.cluster_state.object_faults.isolate_pod(task), lambda each: each.pod_terminates(task))
+    with cache.cluster_state.object_faults.isolate_pod(task):
+        tell_policies(cache.policies, lambda each: each.pod_terminates(task))

@@ -14,6 +14,7 @@ from vcsched.controllers.store import Store
 from vcsched.kube import keys
 from vcsched.kube.http.client import JSON, MERGE_PATCH, Client
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.http.paging import pages
 from vcsched.kube.link import Event, Reference
 from vcsched.kube.nesting import read_nested
 from vcsched.kube.objects.kinds import Resource
@@ -65,13 +66,13 @@ class Cluster:
 
     async def items(self, resource: Resource, namespace: str = "", **params: str) -> AsyncIterator[Obj]:
         """List the live objects of one namespace or of all, page by page."""
-        while True:
-            page = decode(await self.client.get(resource.path(namespace), {"limit": _PAGE, **params}, timeout_s=60))
+
+        async def get(query: dict[str, str]) -> Obj:
+            return decode(await self.client.get(resource.path(namespace), query, timeout_s=60))
+
+        async for page in pages(get, limit=str(_PAGE), **params):
             for item in page.get("items") or ():
                 yield item
-            params["continue"] = page["metadata"].get("continue", "")
-            if not params["continue"]:
-                return
 
     async def relist(self, resource: Resource) -> None:
         """List a resource and make its store match the list.

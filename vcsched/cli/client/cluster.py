@@ -1,8 +1,9 @@
 """The API server of the user's kubeconfig, for commands that send a few requests one after the other."""
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from functools import partial
 from typing import Any
 
 import click
@@ -14,6 +15,7 @@ from vcsched.kube.http import kubeconfig
 from vcsched.kube.http.client import JSON, MERGE_PATCH, Client
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login
+from vcsched.kube.http.paging import pages
 from vcsched.kube.printable import printable
 
 
@@ -26,13 +28,18 @@ class Cluster:
 
     def request(self, method: str, path: str, body: Any = None, query: Mapping[str, str] | None = None) -> Any:
         """Send JSON and return the decoded answer. A PATCH is a merge patch."""
-        data = None if body is None else json.dumps(body).encode()
-        kind = MERGE_PATCH if method == "PATCH" else JSON
-        raw = self.run(self.client.request(method, path, data, kind, dict(query or {})))
-        try:
-            return json.loads(raw)
-        except ValueError:
-            raise ApiError(0, "Unreadable", f"{self.client.login.server} does not answer as an API server") from None
+        return self.run(self._send(method, path, body, query))
+
+    def has_item(self, path: str, test: Callable[[Any], bool], **query: str) -> bool:
+        """Return whether an object of a list passes `test`. Later pages are read only if none has passed yet."""
+
+        async def search() -> bool:
+            async for page in pages(partial(self._send, "GET", path, None), **query):
+                if any(map(test, page["items"] or ())):
+                    return True
+            return False
+
+        return self.run(search())
 
     def find(self, path: str) -> Any:
         """Return an object, or None if it or its kind does not exist."""
@@ -49,6 +56,15 @@ class Cluster:
         path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
         answer = self.request("POST", path, review | {"spec": {"resourceAttributes": attributes}})
         return bool(answer["status"]["allowed"])
+
+    async def _send(self, method: str, path: str, body: Any, query: Mapping[str, str] | None) -> Any:
+        data = None if body is None else json.dumps(body).encode()
+        kind = MERGE_PATCH if method == "PATCH" else JSON
+        raw = await self.client.request(method, path, data, kind, dict(query or {}))
+        try:
+            return json.loads(raw)
+        except ValueError:
+            raise ApiError(0, "Unreadable", f"{self.client.login.server} does not answer as an API server") from None
 
 
 def log_in() -> Login:

@@ -3,6 +3,7 @@
 import asyncio
 import json
 from collections.abc import Collection
+from functools import partial
 
 from vcsched.cli.migrate import kai, kueue, volcano, yunikorn
 from vcsched.cli.migrate.files import source_of
@@ -11,6 +12,7 @@ from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.kubeconfig import default_paths
 from vcsched.kube.http.login import Login
+from vcsched.kube.http.paging import pages
 from vcsched.kube.keys import SHARD_GROUP
 
 MOST_WORKLOADS = 5_000
@@ -88,14 +90,11 @@ class _Reader:
                         self._sources.append(source_of(found))
 
     async def _list(self, version: str, kind: str, plural: str, **selector: str) -> list[Source]:
-        path, params = f"/{'apis' if '/' in version else 'api'}/{version}/{plural}", {"limit": "500", **selector}
+        path = f"/{'apis' if '/' in version else 'api'}/{version}/{plural}"
         found: list[Source] = []
-        while page := await self._get(path, params):
+        async for page in pages(partial(self._get, path), limit="500", **selector):
             found += [source_of(item | {"apiVersion": version, "kind": kind}) for item in page["items"] or ()]
-            params["continue"] = page["metadata"].get("continue")
-            if not params["continue"]:
-                break
-            if kind in ("Pod", "Job", "Workload") and len(found) >= MOST_WORKLOADS:
+            if kind in ("Pod", "Job", "Workload") and len(found) >= MOST_WORKLOADS and page["metadata"].get("continue"):
                 self._gaps.append(Difference(plural, f"only the first {len(found):,} were read"))
                 break
         self._sources += found

@@ -3,7 +3,7 @@
 A job with `--name` succeeds the deleted job of that name. A job without `--name` gets a random name, so its
 predecessors are found by a *fingerprint*: a hash of the program and its inputs, stored in a label of the Job and its
 pods. Identical jobs may also run side by side on purpose. Therefore a job succeeds the others with its fingerprint only
-if all of them have ended or been deleted.
+if all of them have ended or been deleted. A job that waits does not exist yet, so it cannot make another skip its wait.
 
 If the API server still has a pod of a predecessor, `submit` waits for that pod to stop. If the pod was force-deleted,
 the launcher's fence stops it (see `fence`).
@@ -86,15 +86,11 @@ def _identity(cluster: Cluster, namespace: str) -> str:
 
 def _has_unfinished_job(cluster: Cluster, namespace: str, selector: str) -> bool:
     """Return whether one of the selected Jobs has neither ended nor been deleted."""
-    query = {"labelSelector": selector, "limit": _PAGE}
-    while True:
-        page = cluster.request("GET", _JOBS.path(namespace), query=query)
-        for job in items(page, "items"):
-            if not (at(job, "metadata.deletionTimestamp") or end_of(Found(JOB, _JOBS, job))):
-                return True
-        if not (token := at(page, "metadata.continue")):
-            return False
-        query["continue"] = token
+
+    def is_unfinished(job: Obj) -> bool:
+        return not (at(job, "metadata.deletionTimestamp") or end_of(Found(JOB, _JOBS, job)))
+
+    return cluster.has_item(_JOBS.path(namespace), is_unfinished, labelSelector=selector, limit=_PAGE)
 
 
 def _live_pods(cluster: Cluster, namespace: str, selector: str) -> list[Obj]:

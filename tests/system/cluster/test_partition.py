@@ -5,13 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.system.cluster.helm import helm
+from tests.system.cluster.company import is_undisturbed, make_tree, restart_schedulers, serving
 from tests.system.cluster.kubectl import (
-    ROOT,
-    SYSTEM,
-    VCSCHED,
-    apply,
-    container,
     get,
     has,
     kubectl,
@@ -20,11 +15,10 @@ from tests.system.cluster.kubectl import (
     name_of,
     run,
     running,
-    schedulers,
     wait,
 )
 from tests.system.cluster.own_nodes import NODES, STATE, volume
-from tests.system.cluster.users import GPU, POD, granted, offer_gpus
+from tests.system.cluster.users import POD, granted, offer_gpus
 
 pytestmark = pytest.mark.skipif(not STATE, reason="needs nodes of its own; see README.md here")
 
@@ -126,12 +120,25 @@ def test_a_pod_on_a_node_that_is_cut_off_never_writes_over_its_successor(user, w
     assert "may still run" in timeline
 
 
+@pytest.fixture(scope="module")
+def tree(user):
+    make_tree()
+
+
+@pytest.fixture
+def service(tree):
+    with serving() as pod:
+        yield pod
+
+
 @pytest.mark.parametrize("name", ["--name again", ""])
-def test_a_job_that_is_cancelled_and_submitted_again_during_a_partition_has_one_writer(user, writer, tmp_path, name):
+def test_a_job_that_is_cancelled_and_submitted_again_during_a_partition_has_one_writer(
+    user, service, writer, tmp_path, name
+):
     """`submit` refuses the job as long as the old pod is only terminating, so the user repeats the command."""
     checkpoint = tmp_path / "again"
     mount = volume("again" if name else "unnamed", tmp_path)
-    line = f"submit {POD} {name} --label run=again --gpus 1 {mount} python {writer} {checkpoint}"
+    line = f"submit {POD} {name} -q training --label run=again --gpus 1 {mount} python {writer} {checkpoint}"
     for node, gpus in ("node1", "0"), ("node5", "1"):
         offer_gpus(node, gpus)
     assert (done := user.run(line)).returncode == 0, done
@@ -143,6 +150,7 @@ def test_a_job_that_is_cancelled_and_submitted_again_during_a_partition_has_one_
     run(NODES / "power.sh", STATE, "unplug", 5)
     wait(lambda: not has(get("node", "node5"), "Ready"))
     assert user.run("cancel -l run=again").returncode == 0
+    restart_schedulers()
     wait(lambda: user.run(line).returncode == 0, 400)
     wait(lambda: len(copies(checkpoint)) == 2)
     assert kept_by_kubelet.exists()
@@ -152,35 +160,7 @@ def test_a_job_that_is_cancelled_and_submitted_again_during_a_partition_has_one_
     assert user.run("cancel -l run=again").returncode == 0
     wait(lambda: not get("pods", "-l", "run=again"))
     check_writes(checkpoint, 2)
-
-
-@pytest.fixture
-def tree(user):
-    """The queues `training` and `serving` share the three GPUs that their parent may use."""
-    default = (ROOT / "deploy/volcano-scheduler.conf").read_text()
-    conf = default.replace("- name: proportion", "- name: capacity\n    enableHierarchy: true")
-    values = json.dumps({"custom": {"scheduler_config_override": conf}})
-    helm("upgrade", "vcsched", ROOT / "deploy/chart", "--reset-then-reuse-values", "--values=-", given=values)
-    create = VCSCHED, "queue", "create"
-    wait(lambda: run(*create, "lab", "--parent=root", f"--capability={GPU}=3", ok=False))  # refused until the reload
-    for leaf in "training", "serving":
-        run(*create, leaf, "--parent=lab")
-
-
-@pytest.fixture
-def service(tree):
-    """The running pod of a Deployment in `serving`, which has the only GPU of node2."""
-    offer_gpus("node2", "1")
-    labels, work = {"app": "service"}, container() | {"resources": {"limits": {GPU: 1}}}
-    template = {
-        "metadata": {"labels": labels, "annotations": {"scheduling.volcano.sh/queue-name": "serving"}},
-        "spec": {"schedulerName": "volcano", "nodeSelector": {"kubernetes.io/hostname": "node2"}, "containers": [work]},
-    }
-    spec = {"selector": {"matchLabels": labels}, "template": template}
-    apply({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "service"}, "spec": spec})
-    kubectl("rollout", "status", "deployment/service", "--timeout=240s")
-    yield live("app=service")[0]
-    kubectl("delete", "deployment", "service")
+    assert is_undisturbed(service)
 
 
 def test_a_gang_in_a_full_tree_of_queues_outlives_a_partition_and_a_scheduler_restart(user, service, writer, tmp_path):
@@ -201,7 +181,7 @@ def test_a_gang_in_a_full_tree_of_queues_outlives_a_partition_and_a_scheduler_re
     offer_gpus("node2", "2")
     run(NODES / "power.sh", STATE, "unplug", 5)
     wait(lambda: not has(get("node", "node5"), "Ready"))
-    kubectl("delete", "pods", *map(name_of, schedulers()), namespace=SYSTEM)
+    restart_schedulers()
     assert get("pod", name_of(old))  # so the new scheduler has to force-delete it
     leader()
     wait(lambda: len(copies(checkpoint(old))) == 2, 400)
@@ -215,6 +195,5 @@ def test_a_gang_in_a_full_tree_of_queues_outlives_a_partition_and_a_scheduler_re
     check_writes(checkpoint(old), 2)
     check_writes(checkpoint(healthy), 1)
     assert not get("jobs.batch", "gang")["status"].get("failed")
-    (serving,) = live("app=service")
-    assert (name_of(serving), serving["status"]) == (name_of(service), service["status"])
+    assert is_undisturbed(service)
     print(user.run("explain gang --history").stdout, user.run("queues").stdout)

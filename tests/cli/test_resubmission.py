@@ -168,6 +168,7 @@ def test_a_job_does_not_wait_for_the_pods_of_an_identical_job_that_began_meanwhi
 def test_an_unfinished_job_is_found_behind_pages_of_ended_ones(stage, volume, monkeypatch):
     monkeypatch.setattr(resubmission, "_PAGE", "1")
     names = sorted(submitted(stage)["metadata"]["name"] for _ in range(3))
+    monkeypatch.setattr(resubmission, "time", SimpleNamespace(time=lambda: 2_000_000_000))
 
     def succeeds_after_the_end_of(*ended):
         status = {"conditions": [{"type": "Complete", "status": "True"}]}
@@ -175,7 +176,7 @@ def test_an_unfinished_job_is_found_behind_pages_of_ended_ones(stage, volume, mo
             for name in ended:
                 api.request("PATCH", f"/apis/batch/v1/namespaces/default/jobs/{name}/status", {"status": status})
         cancel(stage, job := submitted(stage))
-        return "VCSCHED_SUCCEEDS" in [each["name"] for each in runnable(job).container["env"]]
+        return {"name": "VCSCHED_SUCCEEDS", "value": "2000000000"} in runnable(job).container["env"]
 
     assert (succeeds_after_the_end_of(*names[:2]), succeeds_after_the_end_of(names[2])) == (False, True)
 
@@ -258,18 +259,19 @@ def test_a_job_does_not_wait_for_a_later_identical_one_that_has_started_first(su
     assert line.startswith("up ")
 
 
-@pytest.mark.parametrize(("role", "status"), [("successor", KILLED), ("ended", KILLED), ("peer", 143)])
-def test_version_1_of_the_shared_record_is_read(submit_at, data, role, status):
-    job = submit_at(0)
+@pytest.mark.parametrize(("text", "waits", "after"), [("old", True, "new ended"), ("old ended", False, "old ended")])
+def test_version_1_of_a_dated_record_is_read(submit_at, data, text, waits, after):
+    job = submit_at(2)
+    (record := data / f".vcsched-fence-v1-{fingerprint(job)}-0-1000000000-a-830231").write_text(f"{text}\n")
+    (data / "done").touch()
 
-    with running(runnable(job), "old") as (old, _):
-        (data / f".vcsched-fence-v1-{fingerprint(job)}-0").write_text(f"train-x7k2p-0-abcde 1000000300 {role}\n")
+    log, status = runnable(job).run(pod="new")
 
-        assert stopped(old) == status
+    assert ("pod old has not recorded its end" in log, status, record.read_text()) == (waits, 0, f"{after}\n")
 
 
 def test_jobs_that_are_submitted_together_and_overlook_each_other_all_run(submit_at, monkeypatch):
-    monkeypatch.setattr(resubmission, "_has_unfinished_job", lambda *_: False)
+    monkeypatch.setattr(resubmission, "_unfinished_job", lambda *_: None)
 
     assert side_by_side(submit_at(0), submit_at(0.1), submit_at(0)) == [143] * 3
 
@@ -282,9 +284,9 @@ def test_renamed_and_restored_copies_of_a_manifest_stop_nothing_and_are_not_stop
     assert side_by_side(job, renamed, restored) == [143] * 3
 
 
-def test_a_shared_record_that_cannot_be_written_leaves_the_fence_of_the_job_itself(submit_at, data):
+def test_a_dated_record_that_cannot_be_written_leaves_the_fence_of_the_job_itself(submit_at, data):
     job = submit_at(0)
-    (data / f".vcsched-fence-v1-{fingerprint(job)}-0").mkdir()
+    (data / f".vcsched-fence-v1-{fingerprint(job)}-0-1000000000-{job['metadata']['name']}").mkdir()
 
     assert side_by_side(job, job) == [KILLED, 143]
 
@@ -301,6 +303,38 @@ def test_a_pod_that_ran_beside_another_is_stopped_even_if_it_wakes_after_its_suc
 
         assert stopped(old) == KILLED
     assert (data / "checkpoint").read_text() == "pod-0"
+
+
+def test_a_frozen_pod_is_stopped_although_the_identical_job_beside_it_has_ended_cleanly(stage, submit_at, data):
+    first, second = submit_at(0), submit_at(0)
+
+    with running(runnable(first), "healthy") as (healthy, _), running(runnable(second), "old") as (old, _):
+        os.killpg(old.pid, signal.SIGSTOP)
+        cancel(stage, first)
+        cancel(stage, second)
+        assert (stopped(healthy), side_by_side(submit_at(2))) == (143, [143])
+        os.killpg(old.pid, signal.SIGCONT)
+
+        assert stopped(old) == KILLED
+    assert ((data / "checkpoint").read_text(), records(data)) == ("pod-0", [])
+
+
+def test_of_several_new_copies_the_first_to_start_stops_the_old_pod_and_no_other(stage, submit_at):
+    cancel(stage, cancelled := submit_at(0))
+    first, second = submit_at(2), submit_at(5)
+
+    with running(runnable(cancelled), "old") as (old, _), running(runnable(second), "new") as (new, _):
+        assert old.wait() == KILLED
+        assert side_by_side(first, submit_at(9)) == [143, 143]
+        assert stopped(new) == 143
+
+
+def test_a_job_that_has_taken_the_old_name_is_not_stopped_by_an_identical_one(stage, submit_at):
+    cancel(stage, first := submit_at(0))
+    with running(runnable(first), "old"):
+        pass
+
+    assert side_by_side(submit_at(2, f"--name {first['metadata']['name']}"), submit_at(4)) == [143, 143]
 
 
 def test_the_spelling_of_paths_does_not_change_the_fingerprint(stage, volume):

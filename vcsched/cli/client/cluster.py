@@ -30,14 +30,14 @@ class Cluster:
         """Send JSON and return the decoded answer. A PATCH is a merge patch."""
         return self.run(self._send(method, path, body, query))
 
-    def has_item(self, path: str, test: Callable[[Any], bool], **query: str) -> bool:
-        """Return whether an object of a list passes `test`. Later pages are read only if none has passed yet."""
+    def first(self, path: str, test: Callable[[Any], bool], **query: str) -> Any:
+        """Return the first object of a list that passes `test`, or None. No further page is read."""
 
-        async def search() -> bool:
+        async def search() -> Any:
             async for page in pages(partial(self._send, "GET", path, None), **query):
-                if any(map(test, page["items"] or ())):
-                    return True
-            return False
+                if found := next(filter(test, page["items"] or ()), None):
+                    return found
+            return None
 
         return self.run(search())
 

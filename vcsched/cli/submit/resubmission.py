@@ -3,10 +3,10 @@
 A job with `--name` succeeds the deleted job of that name. A job without `--name` gets a random name, so its
 predecessors are found by a *fingerprint*: a hash of the program and its inputs, stored in a label of the Job and its
 pods. Identical jobs may also run side by side on purpose. Therefore a job succeeds the others with its fingerprint only
-if all of them have ended or been deleted. A job that waits does not exist yet, so it cannot make another skip its wait.
+if all of them have ended or been deleted. Otherwise it joins the unfinished ones, and has the same predecessors.
 
-If the API server still has a pod of a predecessor, `submit` waits for that pod to stop. If the pod was force-deleted,
-the launcher's fence stops it (see `fence`).
+If the API server still has a pod of a predecessor, `submit` waits for that pod to stop. No Job is created meanwhile,
+so every identical job waits too. If the pod was force-deleted, the launcher's fence stops it (see `sh/fence.sh`).
 """
 
 import hashlib
@@ -62,18 +62,20 @@ def succeed_predecessors(cluster: Cluster, job: Obj, wanted: Obj) -> None:
                 _await_pods(cluster, wanted, selector, pods)
         return
     fingerprint = hashlib.sha256(f"{_identity(cluster, namespace)} {wanted['inputs']}".encode()).hexdigest()[:20]
-    selector, succeeds = f"{keys.FINGERPRINT}={fingerprint}", False
+    selector, now = f"{keys.FINGERPRINT}={fingerprint}", int(time.time())
+    succeeds = 0  # all identical jobs that were submitted before this time are over
     with if_permitted():
-        succeeds = not _has_unfinished_job(cluster, namespace, selector)
-        pods = _live_pods(cluster, namespace, selector) if succeeds else []
+        peer = _unfinished_job(cluster, namespace, selector)
+        succeeds = min(now, _succeeded_by(peer)) if peer else now
+        pods = [] if peer else _live_pods(cluster, namespace, selector)
         # The pods may be those of an identical job that was created just now.
-        if pods and not _has_unfinished_job(cluster, namespace, selector):
+        if pods and not _unfinished_job(cluster, namespace, selector):
             _await_pods(cluster, wanted, selector, pods)
     for meta in job["metadata"], job["spec"]["template"]["metadata"]:
         meta["labels"] = mapping(meta, "labels") | {keys.FINGERPRINT: fingerprint}
     if launcher.is_fenced(job):
-        values = {"FINGERPRINT": fingerprint, "SUBMITTED": str(int(time.time())), "SUCCEEDS": "1" * succeeds}
-        variables = [{"name": f"VCSCHED_{each}", "value": value} for each, value in values.items() if value]
+        values = {"FINGERPRINT": fingerprint, "SUBMITTED": str(int(time.time())), "SUCCEEDS": str(succeeds)}
+        variables = [{"name": f"VCSCHED_{each}", "value": value} for each, value in values.items()]
         job["spec"]["template"]["spec"]["containers"][0]["env"] += variables
 
 
@@ -84,13 +86,21 @@ def _identity(cluster: Cluster, namespace: str) -> str:
     return f"{cluster.client.login.server} {namespace}"
 
 
-def _has_unfinished_job(cluster: Cluster, namespace: str, selector: str) -> bool:
-    """Return whether one of the selected Jobs has neither ended nor been deleted."""
+def _unfinished_job(cluster: Cluster, namespace: str, selector: str) -> Obj | None:
+    """Return one of the selected Jobs that has neither ended nor been deleted."""
 
     def is_unfinished(job: Obj) -> bool:
         return not (at(job, "metadata.deletionTimestamp") or end_of(Found(JOB, _JOBS, job)))
 
-    return cluster.has_item(_JOBS.path(namespace), is_unfinished, labelSelector=selector, limit=_PAGE)
+    job: Obj | None = cluster.first(_JOBS.path(namespace), is_unfinished, labelSelector=selector, limit=_PAGE)
+    return job
+
+
+def _succeeded_by(job: Obj) -> int:
+    """Return the time before which a Job's predecessors were submitted, or 0 if the Job does not state it."""
+    variables = [each for container in items(job, "spec.template.spec.containers") for each in items(container, "env")]
+    text = next((str(each.get("value")) for each in variables if each.get("name") == "VCSCHED_SUCCEEDS"), "")
+    return int(text) if text.isdecimal() else 0
 
 
 def _live_pods(cluster: Cluster, namespace: str, selector: str) -> list[Obj]:

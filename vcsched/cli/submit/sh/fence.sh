@@ -6,19 +6,12 @@
 #
 # The record has the job's name and not its UID, so a job that is deleted and submitted again replaces the old pods too.
 #
-# Jobs with random names also read a `_shared` record, named by their fingerprint (resubmission.py). It has a pod's name,
-# the time when its job was submitted, and a role. A `successor` found no unfinished identical job at that time, so all
-# earlier jobs must be over. The role becomes `ended` with the pod. The margin `_apart_s` spares jobs that were
-# submitted together.
+# A job with a random name has a second record, the `_dated` one. Its name has the job's fingerprint and the time of its
+# submission (resubmission.py). All identical jobs that were submitted before VCSCHED_SUCCEEDS have ended or been deleted,
+# so a pod takes over their dated records. The margin `_apart_s` spares jobs that were submitted together.
 
-_read_shared() { _holder='' _time=0 _role=; [ -n "$_shared" ] && read -r _holder _time _role <"$_shared"; }
-_has_successor() { _read_shared && [ "$_role" != peer ] && [ "$_time" -ge $((VCSCHED_SUBMITTED + _apart_s)) ]; }
-_write_shared() { echo "$VCSCHED_POD $VCSCHED_SUBMITTED $1" >"$_shared"; }
-# Any other job fills a missing record as a `peer`, which stops nobody. A successor then knows that it may still run.
-# It must neither overwrite a successor's record, nor return one that `_release` has just removed.
-_mark_shared() { [ -z "$_shared" ] || [ -e "$_shared" ] || ! _is_alive "${_watcher:-$$}" || (set -C; _write_shared peer); }
-_is_replaced() { _holder=; read -r _holder _rest <"$_record"; [ "${_holder:-$VCSCHED_POD}" != "$VCSCHED_POD" ]; }
-_is_superseded() { _is_replaced || _has_successor; }
+_is_replaced_in() { _holder=; read -r _holder _rest <"$1"; [ "${_holder:-$VCSCHED_POD}" != "$VCSCHED_POD" ]; }
+_is_superseded() { _is_replaced_in "$_record" || { [ -n "$_dated" ] && _is_replaced_in "$_dated"; }; }
 
 # Signals everything but the watcher, parents first, and again until no process is new. `tee` writes to the volume too.
 _signal_all() (
@@ -34,7 +27,7 @@ _resume() {
 }
 
 _enforce() {
-  _is_superseded || { _mark_shared; return 0; }
+  _is_superseded || return 0
   echo "vcsched: pod $_holder has replaced this one, so its program is killed"
   _signal_all KILL; _was_killed=1
 }
@@ -82,29 +75,32 @@ _claim() {
   false
 }
 
-# A later time at the start means that this Job was restored from a copy of its manifest; it then ignores the record.
-# Sets `_predecessor` to a pod of an earlier job that may still run.
-_claim_shared() {
-  _shared=${VCSCHED_FINGERPRINT:+${_record%/*}/.vcsched-fence-v1-$VCSCHED_FINGERPRINT-$JOB_COMPLETION_INDEX}
-  if _has_successor; then _shared=; fi
-  [ -n "$_shared" ] && [ -n "$VCSCHED_SUCCEEDS" ] || { _mark_shared; return 0; }
-  _was_held=$_holder
-  if [ "$_time" -le $((VCSCHED_SUBMITTED - _apart_s)) ]; then
-    [ "$_role" = ended ] || _predecessor=$_holder
-  elif [ "$_role" = peer ]; then
-    _was_held= # this pod does not stop that one
-  fi
-  [ -w "$_shared" ] || rm -f "$_shared" # another user's
-  _write_shared successor
+# Writes this pod's name and $1 into the dated records of earlier jobs whose pods may still run, and sets `_predecessor`.
+_take_over() {
+  for _file in "$_identical"-*; do
+    _time=${_file#"$_identical"-}
+    [ "${_time%%-*}" -le $((VCSCHED_SUCCEEDS - _apart_s)) ] && read -r _holder _rest <"$_file" && [ -z "$_rest" ] || continue
+    _predecessor=$_holder
+    [ -w "$_file" ] || rm -f "$_file" # another user's
+    echo "$VCSCHED_POD${1:+ $1}" >"$_file"
+  done
+}
+
+_claim_dated() {
+  [ -n "$VCSCHED_FINGERPRINT" ] || return 0
+  _identical=${_record%/*}/.vcsched-fence-v1-$VCSCHED_FINGERPRINT-$JOB_COMPLETION_INDEX
+  _dated=$_identical-$VCSCHED_SUBMITTED-$VCSCHED_JOB
+  echo "$VCSCHED_POD" >"$_dated" || _dated=
+  _take_over
 }
 
 # A record stays if an earlier pod may still have to find it.
 _release() {
   [ -n "$_watcher" ] || return 0
   kill -KILL $_watcher
-  if _is_replaced; then :; elif [ -n "$_former" ]; then echo "$VCSCHED_POD ended" >"$_record"; else rm -f "$_record"; fi
-  _read_shared && [ "$_holder" = "$VCSCHED_POD" ] || return 0
-  if [ -n "$_was_held" ]; then _write_shared ended; else rm -f "$_shared"; fi
+  ! _is_replaced_in "$_record" || return 0
+  if [ -n "$_former" ]; then echo "$VCSCHED_POD ended" >"$_record"; else rm -f "$_record"; fi
+  [ -z "$_dated" ] || rm -f "$_dated"
 }
 
 if ! command -v sleep >/dev/null; then
@@ -113,11 +109,12 @@ elif ! _claim 2>/dev/null; then
   echo "vcsched: this pod has no fence, since it finds no writable folder in $_volumes; name one with --log-dir," \
     "or mount the volume with :ro" >&2
 else
-  _claim_shared 2>/dev/null
+  _claim_dated 2>/dev/null
   [ -z "$_former" ] || [ -n "$_has_ended" ] || _predecessor=$_former
   if [ -n "$_predecessor" ]; then
     echo "vcsched: pod $_predecessor has not recorded its end; in case it still runs, this one waits $_wait_s seconds" >&2
     trap 'kill $!; exit 143' TERM; sleep $_wait_s & wait $!
+    [ -z "$_identical" ] || _take_over ended 2>/dev/null
   fi
   _watch 2>/dev/null & _watcher=$!
   _helpers="$_helpers $_watcher"

@@ -21,7 +21,7 @@ from tests.cli.writers import (
     running,
     stopped,
 )
-from tests.system.week.faults.marks import known_fault, require, setting_up
+from tests.system.week.faults.marks import known_fault, setting_up
 from vcsched.cli.submit import launcher
 from vcsched.kube import keys
 
@@ -115,6 +115,32 @@ def test_a_job_that_is_submitted_again_stops_the_pod_of_the_cancelled_one(data):
 
 
 @pytest.mark.slow
+@SHELLS
+@pytest.mark.parametrize("again", ["{d} {e} --log-dir {other}", "{d} {e} --workdir {other}", "{e} {d}"])
+def test_it_does_so_too_if_its_own_record_is_on_another_of_the_volumes(data, tmp_path, shell, again):
+    (other := tmp_path / "other").mkdir()
+
+    def job(flags):
+        flags = flags.format(d=f"--volume d:{data}", e=f"--volume e:{other}", other=other)
+        return Submitted(f"--name t {flags} python3 {os.path.abspath('saves.py')} {data}")
+
+    with running(job("{d} {e}"), "old", shell) as (old, _), running(job(again), "new", shell) as (new, _):
+        assert (old.wait(), stopped(new)) == (KILLED, 143)
+
+    assert (data / "checkpoint").read_text() == "new"
+    assert [record.read_text() for record in records(data)] == ["new ended\n"]
+
+
+@pytest.mark.slow
+def test_a_volume_that_is_mounted_twice_has_one_record(data, tmp_path):
+    (tmp_path / "link").symlink_to(data)
+    job = job_of(data, f"--volume d:{tmp_path}/link ./saves.py")
+
+    with running(job, "old"), running(job, "new"):
+        assert [record.read_text() for record in records(data)] == ["new\n"]
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("difference", ["--name u", "--namespace other"])
 def test_other_ranks_other_jobs_and_a_deleted_record_stop_nothing(data, difference):
     job, other = job_of(data, "--pods 2 ./saves.py"), job_of(data, f"{difference} ./saves.py")
@@ -146,6 +172,21 @@ def test_a_successor_waits_for_a_pod_that_has_not_ended_and_can_be_stopped_meanw
         until(lambda: "sleep" in [each.name() for each in psutil.Process(new.pid).children()])
         assert stopped(new) == 143
         assert "up " not in new.stdout.read()
+
+
+@pytest.mark.slow
+def test_a_pod_that_is_replaced_while_it_waits_never_starts_its_program(data, monkeypatch):
+    monkeypatch.setattr(launcher, "WAIT_S", 3600)
+    (record := data / ".vcsched-fence-default.t-0").write_text("lost\n")
+
+    with job_of(data).start(pod="second") as second:
+        children = psutil.Process(second.pid).children
+        until(lambda: "sleep" in [each.name() for each in children()])
+        record.write_text("third\n")
+        children()[0].kill()  # the wait is over
+
+        assert ("up " in second.stdout.read(), second.wait()) == (False, KILLED)
+    assert record.read_text() == "third\n"
 
 
 @pytest.mark.slow
@@ -270,20 +311,21 @@ def test_a_repository_can_be_cloned_into_an_empty_volume(data, tmp_path):
 
 
 @pytest.mark.slow
-@known_fault("a pod that cannot overwrite the record neither stops its predecessor nor says so")
-def test_on_a_volume_that_overwrites_no_file_the_fence_works_or_says_that_it_does_not(data):
+@pytest.mark.parametrize("deletes", [True, False])
+def test_on_a_volume_that_overwrites_no_file_the_fence_works_or_says_that_it_does_not(data, deletes):
     """Read-only records stand in for a mounted bucket. Root must drop a capability, or it could still write them."""
     shell = "setpriv --bounding-set=-dac_override --inh-caps=-dac_override sh" if os.getuid() == 0 else "sh"
     (data / "dataset").mkdir()
     job = job_of(data)
 
     with running(job, "old", shell) as (old, _):
-        require(records(data), "the first pod has a fence")
+        assert records(data)
         for record in records(data):
             record.chmod(0o555 if record.is_dir() else 0o444)
+        data.chmod(0o755 if deletes else 0o555)
         with job.start(shell=shell, pod="new") as new:
             first_line = new.stdout.readline()
             end_of_old = stopped(old)
             stopped(new)
 
-    assert end_of_old == KILLED or "fence" in first_line
+    assert (end_of_old == KILLED, "fence" in first_line) == (deletes, not deletes)

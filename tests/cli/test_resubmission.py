@@ -185,9 +185,9 @@ def test_an_unfinished_job_is_found_behind_pages_of_ended_ones(stage, volume, mo
 def submit_at(stage, volume, data, monkeypatch):
     """A function that submits the program that saves at SIGTERM, at a given minute."""
 
-    def submit(minute, flags=""):
+    def submit(minute, flags="", then=""):
         monkeypatch.setattr(resubmission, "time", SimpleNamespace(time=lambda: 10**9 + 60 * minute))
-        return submitted(stage, f"submit {flags} --image a --volume d:{data} ./saves.py {data}")
+        return submitted(stage, f"submit {flags} --image a --volume d:{data} {then} ./saves.py {data}")
 
     return submit
 
@@ -335,6 +335,16 @@ def test_a_job_that_has_taken_the_old_name_is_not_stopped_by_an_identical_one(st
         pass
 
     assert side_by_side(submit_at(2, f"--name {first['metadata']['name']}"), submit_at(4)) == [143, 143]
+
+
+def test_the_order_of_the_volumes_does_not_hide_the_old_pod(stage, submit_at, data, tmp_path):
+    stage.server.create(made("v1", "PersistentVolumeClaim", "e", {"accessModes": ["ReadWriteMany"]}))
+    (other := tmp_path / "other").mkdir()
+    cancel(stage, first := submit_at(0, f"--volume e:{other}"))
+    second = submit_at(2, then=f"--volume e:{other}")
+
+    with running(runnable(first), "old") as (old, _), running(runnable(second), "new") as (new, _):
+        assert (old.wait(), stopped(new)) == (KILLED, 143)
 
 
 def test_the_spelling_of_paths_does_not_change_the_fingerprint(stage, volume):

@@ -26,7 +26,7 @@ from vcsched.cli.workloads.pod_groups import GROUPS, LABELLED, group_name
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod
-from vcsched.kube.workloads.outline import at, items, mapping, text
+from vcsched.kube.workloads.outline import at, items, text
 
 _MAY_STILL_WRITE = (
     "had a pod on a node that was not ready. Until that node is back or turned off, the pod may go on writing"
@@ -93,14 +93,11 @@ def _delete(
 def _against_two_writers(found: Found) -> str:
     """Return advice on how to keep a new job from writing the same files as a surviving pod of the cancelled job.
 
-    A job from `submit` can stop such an old pod (see `cli.submit.fence`), if both jobs have the same name or
-    fingerprint.
+    A job from `submit` can stop such an old pod (see `cli.submit.fence`), if both jobs have the same name.
     """
     if not launcher.is_fenced(found.obj):
         return f", so {_OTHER_PATHS}"
     how = f"with --name {found.obj['metadata']['name']} and the same volumes"
-    if keys.FINGERPRINT in mapping(found.obj, "metadata.labels"):
-        how += ", or with the same command once all identical jobs have ended"
     return f". Submit again {how}, so that the fence stops it; or {_OTHER_PATHS}"
 
 

@@ -75,23 +75,34 @@ _claim() {
   false
 }
 
-# Writes this pod's name and $1 into the dated records of earlier jobs whose pods may still run, and sets `_predecessor`.
-_take_over() {
-  for _file in "$_identical"-*; do
-    _time=${_file#"$_identical"-}
-    [ "${_time%%-*}" -le $((VCSCHED_SUCCEEDS - _apart_s)) ] && read -r _holder _rest <"$_file" && [ -z "$_rest" ] || continue
-    _predecessor=$_holder
-    [ -w "$_file" ] || rm -f "$_file" # another user's
-    echo "$VCSCHED_POD${1:+ $1}" >"$_file"
+# Calls $1 with each further record that a pod of an earlier job may watch. A job of this name may have used another
+# volume. Dated records are not sought in all `_folders`, because one may hold the millions of files of a data set.
+_for_earlier() {
+  _action=$1; eval "set -- $_folders"
+  # shellcheck disable=SC3013 # POSIX has -ef since 2024, and dash, bash and BusyBox had it before
+  for _folder; do _file=${_folder%/}/${_record##*/}; [ "$_file" -ef "$_record" ] || $_action "$_file"; done
+  [ -n "$VCSCHED_FINGERPRINT" ] || return 0
+  eval "set -- $_volumes"
+  for _folder in "${_record%/*}" "$@"; do
+    for _file in "${_folder%/}/$_identical"-*; do
+      _time=${_file##*/"$_identical"-}
+      [ "${_time%%-*}" -le $((VCSCHED_SUCCEEDS - _apart_s)) ] && $_action "$_file"
+    done
   done
 }
+_take_over() {
+  _is_replaced_in "$1" && [ -z "$_rest" ] || return 0
+  _predecessor=$_holder
+  [ -w "$1" ] || rm -f "$1" # another user's
+  echo "$VCSCHED_POD" >"$1" || echo "vcsched: the fence cannot stop pod $_holder, since $1 cannot be overwritten"
+}
+_mark_ended() { read -r _holder <"$1" && [ "$_holder" = "$VCSCHED_POD" ] && echo "$VCSCHED_POD ended" >"$1"; }
 
 _claim_dated() {
   [ -n "$VCSCHED_FINGERPRINT" ] || return 0
-  _identical=${_record%/*}/.vcsched-fence-v1-$VCSCHED_FINGERPRINT-$JOB_COMPLETION_INDEX
-  _dated=$_identical-$VCSCHED_SUBMITTED-$VCSCHED_JOB
+  _identical=.vcsched-fence-v1-$VCSCHED_FINGERPRINT-$JOB_COMPLETION_INDEX
+  _dated=${_record%/*}/$_identical-$VCSCHED_SUBMITTED-$VCSCHED_JOB
   echo "$VCSCHED_POD" >"$_dated" || _dated=
-  _take_over
 }
 
 # A record stays if an earlier pod may still have to find it.
@@ -109,12 +120,13 @@ elif ! _claim 2>/dev/null; then
   echo "vcsched: this pod has no fence, since it finds no writable folder in $_volumes; name one with --log-dir," \
     "or mount the volume with :ro" >&2
 else
-  _claim_dated 2>/dev/null
+  { _claim_dated; _for_earlier _take_over; } 2>/dev/null
   [ -z "$_former" ] || [ -n "$_has_ended" ] || _predecessor=$_former
   if [ -n "$_predecessor" ]; then
     echo "vcsched: pod $_predecessor has not recorded its end; in case it still runs, this one waits $_wait_s seconds" >&2
     trap 'kill $!; exit 143' TERM; sleep $_wait_s & wait $!
-    [ -z "$_identical" ] || _take_over ended 2>/dev/null
+    if _is_superseded 2>/dev/null; then echo "vcsched: pod $_holder has replaced this one" >&2; exit 137; fi
+    _for_earlier _mark_ended 2>/dev/null
   fi
   _watch 2>/dev/null & _watcher=$!
   _helpers="$_helpers $_watcher"

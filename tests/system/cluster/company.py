@@ -21,12 +21,17 @@ from tests.system.cluster.kubectl import (
 from tests.system.cluster.users import GPU, offer_gpus
 
 
+def _serving_node():
+    return [name_of(node) for node in get("nodes") if not node["spec"].get("taints")][:2][-1]
+
+
 def make_tree():
     """Create the queues `training` and `serving`, which share the three GPUs that their parent may use."""
     default = (ROOT / "deploy/volcano-scheduler.conf").read_text()
     conf = default.replace("- name: proportion", "- name: capacity\n    enableHierarchy: true")
     values = json.dumps({"custom": {"scheduler_config_override": conf}})
     helm("upgrade", "vcsched", ROOT / "deploy/chart", "--reset-then-reuse-values", "--values=-", given=values)
+    offer_gpus(_serving_node(), "1")  # a limit on a resource that no node offers is refused
     create = VCSCHED, "queue", "create"
     wait(lambda: run(*create, "lab", "--parent=root", f"--capability={GPU}=3", ok=False))  # refused until the reload
     for leaf in "training", "serving":
@@ -36,7 +41,7 @@ def make_tree():
 @contextmanager
 def serving():
     """Yield the running pod of a Deployment in `serving`, which has the only GPU of the second untainted node."""
-    node = [name_of(node) for node in get("nodes") if not node["spec"].get("taints")][:2][-1]
+    node = _serving_node()
     offer_gpus(node, "1")
     labels, work = {"app": "service"}, container() | {"resources": {"limits": {GPU: 1}}}
     template = {

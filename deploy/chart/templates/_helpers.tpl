@@ -46,25 +46,6 @@ metadata:
 {{- toJson (kindIs "string" $names | ternary (list $names) $names) }}
 {{- end }}
 
-{{- define "vcsched.schedulerConf" -}}
-{{- $custom := .Values.custom }}
-{{- $conf := .Files.Get "files/volcano-scheduler.conf" }}
-{{- if $custom.scheduler_reclaim_enable }}
-{{- if $custom.scheduler_config_override }}
-{{- fail "custom.scheduler_reclaim_enable cannot be combined with custom.scheduler_config_override; turn it off, and in your configuration add the action reclaim after allocate and set enableReclaimable: false on the plugin gang" }}
-{{- end }}
-{{- $conf = $conf | replace "allocate, " "allocate, reclaim, " | replace "- name: gang" "- name: gang\n    enableReclaimable: false" }}
-{{- end }}
-{{- if $custom.scheduler_user_fairshare_enable }}
-{{- if $custom.scheduler_config_override }}
-{{- fail "custom.scheduler_user_fairshare_enable cannot be combined with custom.scheduler_config_override; turn it off, and in your configuration add the plugin fairshare before drf, with fairshare.tenants: users" }}
-{{- end }}
-{{- $arguments := dict "fairshare.tenants" "users" "fairshare.persistState" "true" "fairshare.stateNamespace" .Release.Namespace }}
-{{- $conf = $conf | replace "- name: drf" (printf "- name: fairshare\n    arguments:%s\n  - name: drf" (toYaml $arguments | nindent 6)) }}
-{{- end }}
-{{- include "vcsched.text" ($custom.scheduler_config_override | default $conf) }}
-{{- end }}
-
 {{/* "true" or "": `value`, or `otherwise` if that is null. */}}
 {{- define "vcsched.isOn" -}}
 {{- if kindIs "invalid" .value | ternary .otherwise .value }}true{{ end }}
@@ -379,13 +360,4 @@ spec:
 {{- with $custom.scheduler_gangs_from }} --gangs-from={{ join "," . }}{{ end }}
 {{- with $custom.scheduler_plugins_dir }} --plugins-dir={{ . }}{{ end }}
 {{- print " --feature-gates=" (include "vcsched.featureGates" .) " " (join " " $custom.scheduler_extra_args) }}
-{{- end }}
-
-{{- /* Not empty if the chart installs the policy for user names. */}}
-{{- define "vcsched.checksUsers" }}
-{{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
-{{- range (include "vcsched.schedulerConf" . | fromYaml).tiers }}{{ range .plugins }}
-{{- if and (eq .name "fairshare") (eq (toString (get (.arguments | default dict) "fairshare.tenants")) "users") }}true{{ end }}
-{{- end }}{{ end }}
-{{- end }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- /*
-A grant lets a user update the status of a vcjob, because TorchX cancels that way (user-access.yaml). This policy refuses
+A grant lets a user update the status of a vcjob, because TorchX cancels that way (members.yaml). This policy refuses
 every other change by such a user. Whoever may also patch the status has that right from another role.
 */}}
 {{- if and .Values.custom.scheduler_enable .Values.user_access.grants }}

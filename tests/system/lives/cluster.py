@@ -78,6 +78,10 @@ class FaultyCluster(company.CompanyCluster):
         self._loop.settle()
         return task.result()
 
+    def explain(self, job):
+        self._scheduler.catch_up()  # as the daemon does before it answers; the controllers may have written since
+        return super().explain(job)
+
     def stop_scheduler(self):
         self._scheduler.stop()
         self.is_down = True

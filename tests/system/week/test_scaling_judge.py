@@ -22,7 +22,7 @@ def cluster(monkeypatch):
         cluster.add_team("a")
         cluster.nodes.add("system", zone="a")
         assert cluster.starts(cluster.submit("runs", "a", gpus=8), 3 * MINUTE)
-        monkeypatch.setattr(Replica, "session", lambda replica: replica._catch_up() or [])
+        monkeypatch.setattr(Replica, "session", lambda replica: replica.catch_up() or [])
         yield cluster
 
 

@@ -4,7 +4,8 @@ import copy
 
 import pytest
 
-from vcsched.simulator.http.patch import json_patch, merge_patch, strategic_merge
+from vcsched.kube.merge_patch import merge_patch
+from vcsched.simulator.http.patch import json_patch, strategic_merge
 from vcsched.simulator.storage.errors import ApiError
 
 POD = {

@@ -15,6 +15,7 @@ import msgspec
 from aiohttp import web
 
 from vcsched.kube import protobuf
+from vcsched.kube.merge_patch import merge_patch
 from vcsched.simulator.http import discovery, lists, patch, proto, scale, tables
 from vcsched.simulator.http.faults import Fault, Faults
 from vcsched.simulator.http.lists import Lists
@@ -247,7 +248,7 @@ def _patch(content_type: str, resource: Resource, read: Any) -> Any:
     """
     match content_type:
         case "application/merge-patch+json":
-            return lambda old: patch.merge_patch(old, read)
+            return lambda old: merge_patch(old, read)
         case "application/json-patch+json":
             return lambda old: patch.json_patch(old, read)
         case "application/strategic-merge-patch+json" if resource.columns is None:

@@ -36,19 +36,6 @@ _MERGED_PRIMITIVES = {"finalizers"}
 _DIRECTIVES = ("$setElementOrder/", "$deleteFromPrimitiveList/", "$retainKeys", "$patch")
 
 
-def merge_patch(target: Any, patch: Any) -> Any:
-    """Apply a JSON merge patch (RFC 7386): null removes a field, objects merge, and any other value replaces."""
-    if not isinstance(patch, dict):
-        return patch
-    made = dict(target) if isinstance(target, dict) else {}
-    for key, value in patch.items():
-        if value is None:
-            made.pop(key, None)
-        else:
-            made[key] = merge_patch(made.get(key), value)
-    return made
-
-
 def strategic_merge(target: Any, patch: dict[str, Any]) -> dict[str, Any]:
     """Apply a strategic merge patch, with the directives that kubectl writes."""
     if patch.get("$patch") == "replace":

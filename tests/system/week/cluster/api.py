@@ -2,7 +2,7 @@
 
 from collections import defaultdict, deque
 
-from vcsched.simulator.http.patch import merge_patch
+from vcsched.kube.merge_patch import merge_patch
 from vcsched.simulator.storage import admission
 from vcsched.simulator.storage.registry import Registry
 from vcsched.simulator.storage.store import Store

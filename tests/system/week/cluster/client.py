@@ -5,8 +5,9 @@ from types import SimpleNamespace
 
 from vcsched.kube.http.client import JSON, MERGE_PATCH, STRATEGIC_PATCH, Client
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.merge_patch import merge_patch
 from vcsched.simulator.http.discovery import document
-from vcsched.simulator.http.patch import merge_patch, strategic_merge
+from vcsched.simulator.http.patch import strategic_merge
 from vcsched.simulator.http.routes import route
 from vcsched.simulator.storage import errors
 from vcsched.simulator.storage.selectors import selector

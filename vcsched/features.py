@@ -18,6 +18,7 @@ from vcsched.policies.job_tracking import JobTracking
 from vcsched.policies.lingering_pods import LingeringPods
 from vcsched.policies.node_health.stranded import StrandedPods
 from vcsched.policies.node_health.tracker import NodeHealth
+from vcsched.policies.protection_limit import DefaultProtectionLimit
 from vcsched.policies.queue_access import QueueAccess
 from vcsched.policies.time_limits.limits import TimeLimits
 from vcsched.resources.devices.held import HeldDevices
@@ -49,6 +50,7 @@ POLICIES: Final[list[type[Policy]]] = [
     QueueAccess,  # before TimeLimits: a job gets the limit of the queue that it is charged to
     TimeLimits,
     ClassQuotas,
+    DefaultProtectionLimit,
     EvictionTerms,
     Edits,
     JobTracking,

@@ -11,6 +11,7 @@ import uuid
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from vcsched.actions._routed import RoutedPreemption
 from vcsched.cache.writes.evictions import DELETED
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.eviction_policy import EvictionPolicy
@@ -159,6 +160,7 @@ class Scheduler:
         self.faults = Faults((opening.plugin, plugin) for opening, plugin in plugins)
         faults.culprit = self.faults.culprit
         self.actions: list[Any] = [self.registry.build_action(name) for name in configuration.actions]
+        self._routed = RoutedPreemption()
         self.cache.set_bare_pods(configuration.compatibility.bare_pods == "schedule")
         self.cache.cluster_state.counters.count_all_preferred(configuration.compatibility.preferred_terms == "all")
         self.cache.successors.are_awaited = not configuration.compatibility.loss_starts_anew
@@ -195,6 +197,7 @@ class Scheduler:
         state.queue_log.invalidate()
         self.search = self._new_search()
         self.actions = [self.registry.build_action(name) for name in self.configuration.actions]
+        self._routed = RoutedPreemption()
 
     def _key_failed(self, key: ShapeKey, error: BaseException) -> str:
         name = next((opening.plugin for opening, plugin in self.plugins if plugin.shape_key == key), "")
@@ -257,7 +260,7 @@ class Scheduler:
             self._drop_caches()
         ssn, failure = self.open_session(), ""
         try:
-            for action in self.actions:
+            for action in [*self.actions, self._routed.action] if self._routed.is_needed(ssn) else self.actions:
                 began = time.perf_counter()
                 try:
                     action.execute(ssn)

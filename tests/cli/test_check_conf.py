@@ -7,6 +7,7 @@ import click.testing
 import pytest
 import yaml
 
+from vcsched.cli import shipped
 from vcsched.cli.check_conf import check, check_conf
 from vcsched.framework.registry import Registry
 
@@ -50,8 +51,20 @@ def conf(*plugins: str, actions: str = "enqueue, allocate") -> str:
 
 def test_a_good_file_is_called_good(plugins: Path) -> None:
     result = run(plugins, conf("name: gang", "{name: binpack, arguments: {binpack.weight: 5}}"))
-    assert result.output == "<stdin>: good, 2 actions, 2 plugins\n"
+    assert result.stdout == "<stdin>: good, 2 actions, 2 plugins\n"
     assert result.exit_code == 0
+
+
+def test_the_safeguards_that_teams_would_lack_are_named_and_are_no_error() -> None:
+    own, of_chart = (
+        click.testing.CliRunner().invoke(check_conf, ["-"], input=text)
+        for text in (conf("name: gang", actions="allocate, reclaim"), shipped.sharing_configuration())
+    )
+
+    assert all(
+        word in own.stderr for word in ("enableReclaimable", "protectionLimit", "pdb", "resourcequota", "fairshare")
+    )
+    assert (own.exit_code, of_chart.exit_code, of_chart.stderr) == (0, 0, "")
 
 
 def test_findings_have_file_line_column_severity_and_message(plugins: Path, tmp_path: Path) -> None:
@@ -81,7 +94,7 @@ def test_arguments_are_tried_on_the_plugins_themselves(plugins: Path) -> None:
         "{name: gang, arguments: {gang.weight: -1, gang.wieght: 2}}",
     )
     result = run(plugins, text)
-    assert [line.split(maxsplit=2)[2] for line in result.output.splitlines()] == [
+    assert [line.split(maxsplit=2)[2] for line in result.stdout.splitlines()] == [
         "plugin binpack: argument binpack.weight is '5', not an integer; the default 1 is used",
         "plugin gang: argument gang.weight is -1, not 0 or more; the default 1 is used",
         'plugin gang: argument "gang.wieght" is not one it reads (did you mean gang.weight?)',

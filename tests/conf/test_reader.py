@@ -192,7 +192,6 @@ def test_in_two_tiers_proportion_and_a_hierarchical_drf_are_only_warned_about() 
         (tier("name: capacity", "name: proportion"), "capacity and proportion"),
         (tier("name: gang", actions="gangpreempt, preempt"), "gangpreempt and preempt"),
         (tier("{name: gang, enablePreemptable: false}", actions="preempt"), "enablePreemptable false"),
-        (tier("{name: gang, enableReclaimable: false}", actions="reclaim"), "enableReclaimable false"),
         ("actions: allocate\nconfigurations: [{name: alocate}]", "did you mean allocate?"),
     ],
 )

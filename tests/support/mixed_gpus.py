@@ -3,6 +3,7 @@
 from collections import Counter
 
 from tests.support.actions.playing import LiveWorld
+from tests.support.plugins.configuring import without_stored_usage
 from tests.system.week.cluster.scheduler import CONFIGURATIONS
 from vcsched.kube import keys
 
@@ -14,7 +15,11 @@ tiers:
 - plugins: [{{name: priority}}, {{name: gang, enablePreemptable: false, enableReclaimable: false}}]
 - plugins: [{{name: overcommit}}, {{name: predicates}}, {{name: {plugin}}}, {{name: nodeorder}}]
 """
-GUIDE = CONFIGURATIONS["sharing"].replace("name: proportion", "{{name: {plugin}}}").replace("reclaim,", "{evicts}")
+GUIDE = (
+    without_stored_usage(CONFIGURATIONS["sharing"])
+    .replace("name: proportion", "{{name: {plugin}}}")
+    .replace("reclaim,", "{evicts}")
+)
 """The configuration of docs/tasks/share-a-cluster.md."""
 TREE = "capacity, enableHierarchy: true"
 DEAD = {"taints": ["node.kubernetes.io/unreachable:NoSchedule"]}

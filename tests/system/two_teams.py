@@ -4,6 +4,7 @@ from typing import NamedTuple
 
 from tests.support.harness import start_pod
 from tests.support.history.world import as_watched
+from tests.support.plugins.configuring import without_stored_usage
 from tests.support.workloads.operators import indexed, made, pod, template
 from tests.support.workloads.world import WorkloadWorld
 from tests.system.week.cluster.scheduler import CONFIGURATIONS
@@ -22,7 +23,7 @@ from vcsched.simulator.storage.registry import stamp_of
 SPEECH, VISION = "speech", "vision"
 VCJOB_API = "batch.volcano.sh/v1alpha1"
 SECRET = "unannounced"  # the name of a job of `speech` that `vision` does not know
-CONFIGURATION = CONFIGURATIONS["sharing"].replace("reclaim, ", "preempt, reclaim, ")
+CONFIGURATION = without_stored_usage(CONFIGURATIONS["sharing"]).replace("reclaim, ", "preempt, reclaim, ")
 
 
 def created(namespace, api_version, kind, name, spec, owner=None, **meta):

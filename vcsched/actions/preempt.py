@@ -70,6 +70,8 @@ class Preempt:
             )
         else:  # the plugins may allow a victim of any priority
             classes = [[job] for job in pending_jobs(ssn)]
+        if not ssn.configuration.preempts:
+            classes = [routed for jobs in classes if (routed := [job for job in jobs if job.is_routed()])]
         if search.skips_jobs and self._idle.repeats(ssn, lower_jobs.version):
             lower_jobs.keep_indexes()
             return

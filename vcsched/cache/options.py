@@ -1,8 +1,13 @@
 """The cache's start-up options."""
 
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
+from vcsched.kube.keys import TEAM
 from vcsched.kube.link import Reference
+
+if TYPE_CHECKING:
+    from vcsched.kube.objects import ObjectMeta
 
 _UNKNOWN_POD = Reference("Pod", "volcano-system", "", "")
 
@@ -13,6 +18,7 @@ class CacheOptions:
 
     scheduler_names: tuple[str, ...] = ("volcano",)
     default_queue: str = "default"
+    team_namespaces: tuple[str, ...] = ()  # they count as having the label `keys.TEAM`
     node_selector: tuple[tuple[str, str], ...] = ()  # (label, value), any of them; empty: every node
     is_part: bool = False  # other schedulers have the rest of the cluster
     shard: str = ""  # the name of this part, for reasons: "volcano-1 of 3"
@@ -38,6 +44,10 @@ class CacheOptions:
     node_wait_s: float = 900.0  # how long a job waits for an autoscaler's nodes
     request_scheduler: str = "volcano-node-request"  # the scheduler name of request pods
     own_pod: Reference = _UNKNOWN_POD  # owns the request pods, in its namespace
+
+    def is_team(self, namespace: ObjectMeta) -> bool:
+        """Return whether the Namespace with this metadata belongs to a team."""
+        return TEAM in namespace.labels or namespace.name in self.team_namespaces
 
     @property
     def component(self) -> str:

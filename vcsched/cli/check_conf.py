@@ -14,9 +14,11 @@ import yaml
 from vcsched.answers.trials.conf_check import Report, arguments_of, check
 from vcsched.cli.client.asking import OUTPUT
 from vcsched.cli.shipped import ConfigurationPath
+from vcsched.cli.text.notes import say
 from vcsched.cli.text.user_files import read_configuration
 from vcsched.conf import compat
 from vcsched.conf.findings import Finding
+from vcsched.conf.sharing import missing_for_sharing
 from vcsched.framework.registry import PluginLoadError, Registry
 from vcsched.kube.printable import printable
 from vcsched.reading import name_of
@@ -37,6 +39,7 @@ def check_conf(file: Path, output: str, plugins_dir: str) -> None:
     FILE is a scheduler.conf, a ConfigMap, chart values or a HelmRelease with one, or `shipped`.
 
     Ends with status 0 if the scheduler would accept it, 1 if there is an error, and 2 if it cannot be read.
+    It names the safeguards that are missing for teams that share a cluster, which are no errors.
     With -o wide it also lists the arguments of the plugins in the file, with type, default and meaning.
 
     \b
@@ -92,6 +95,10 @@ def _print_table(file: str, report: Report) -> None:
     if not report.findings:
         plugins = sum(1 for _ in report.configuration.entries())
         click.echo(f"{file}: good, {len(report.configuration.actions)} actions, {plugins} plugins")
+    if missing := list(missing_for_sharing(report.configuration)):
+        say(f"{file}: if teams share this cluster:")
+        for sentence in missing:
+            say(f"  - {sentence}")
 
 
 def _print_arguments(report: Report, registry: Registry) -> None:

@@ -12,7 +12,6 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import click
-import yaml
 
 from vcsched.cli import shipped
 from vcsched.cli.client.polling import poll
@@ -41,7 +40,7 @@ def sandbox(nodes: int) -> None:
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="vcsched-sandbox-")))
         kubeconfig = stack.enter_context(ApiServerProcess(world.objects())).write_kubeconfig(folder / "kubeconfig")
-        (folder / "scheduler.conf").write_text(configuration())
+        (folder / "scheduler.conf").write_text(shipped.sharing_configuration())
         address, of_history = _free_addresses()
         history = stack.enter_context(Program("history", _history_arguments(kubeconfig, of_history), folder))
         controllers = stack.enter_context(Program("controllers", controllers_arguments(kubeconfig), folder))
@@ -55,15 +54,6 @@ def sandbox(nodes: int) -> None:
         status = _run_shell(kubeconfig, address)
         check_running(scheduler, controllers, history)
     raise SystemExit(status)
-
-
-def configuration() -> str:
-    """Return the scheduler configuration that the chart installs with `custom.scheduler_reclaim_enable`."""
-    conf = yaml.safe_load(shipped.CONFIGURATION.read_text())
-    conf["actions"] = conf["actions"].replace("allocate", "allocate, reclaim")
-    (gang,) = [plugin for tier in conf["tiers"] for plugin in tier["plugins"] if plugin["name"] == "gang"]
-    gang["enableReclaimable"] = False
-    return yaml.safe_dump(conf)
 
 
 def arguments(kubeconfig: Path, address: str) -> list[str]:

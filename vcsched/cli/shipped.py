@@ -12,6 +12,24 @@ EXAMPLES = FOLDER / "examples"
 WORD = "shipped"
 
 
+def sharing_configuration(**reclaim: str) -> str:
+    """Return the scheduler configuration that the chart installs with `custom.scheduler_reclaim_enable`.
+
+    `reclaim` has further arguments for that action.
+    """
+    conf = yaml.safe_load(CONFIGURATION.read_text())
+    conf["actions"] = conf["actions"].replace("allocate", "allocate, reclaim")
+    conf["configurations"] = [{"name": "reclaim", "arguments": {"protectionLimit": "1h", **reclaim}}]
+    first, second = (tier["plugins"] for tier in conf["tiers"])
+    names = [plugin["name"] for plugin in first]
+    first[names.index("gang")]["enableReclaimable"] = False
+    first.insert(names.index("conformance") + 1, {"name": "pdb"})
+    users = {"tenants": "users", "persistState": "true", "stateNamespace": "volcano-system"}
+    fairshare = {"name": "fairshare", "arguments": {f"fairshare.{key}": value for key, value in users.items()}}
+    second.insert([plugin["name"] for plugin in second].index("drf"), fairshare)
+    return yaml.safe_dump(conf, sort_keys=False)
+
+
 def scheduler_flags() -> list[str]:
     """Return the scheduler's arguments in a default installation.
 

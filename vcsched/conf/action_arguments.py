@@ -1,6 +1,7 @@
 """The arguments of the actions, for `check-conf` and the reference page (spec 04 §1)."""
 
 from collections.abc import Callable
+from math import inf
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -40,14 +41,25 @@ def patience_s(args: Arguments) -> float:
     return args.duration_s("patience", "24h", may_be_zero=True, about=about)
 
 
+def protection_limit_s(args: Arguments) -> float:
+    """Return the argument `protectionLimit` of `reclaim` or `gangreclaim` in seconds, or infinity if it is not set."""
+    about = "The protection limit of the queues for which none is stated; without it, they have none."
+    args.declare("protectionLimit", "duration", "", about)
+    if "protectionLimit" not in set(args):
+        return inf
+    return args.duration_s("protectionLimit", "1h", may_be_zero=True, about=about)  # an hour, if it is unreadable
+
+
 def _reclaiming(args: Arguments) -> None:
     _evicting(args)
     patience_s(args)
+    protection_limit_s(args)
 
 
 def _reclaiming_for_gangs(args: Arguments) -> None:
     _for_gangs(args)
     patience_s(args)
+    protection_limit_s(args)
 
 
 DECLARE: dict[str, Callable[[Arguments], None]] = {

@@ -101,11 +101,10 @@ def _eviction(conf: Configuration) -> Iterator[Finding]:
     if gang_actions and single:
         message = f"actions {gang_actions[0]} and {single[0]} are not meant to be used together"
         yield Finding(*place, "warning", message)
-    for action, switch in (("preempt", "enablePreemptable"), ("reclaim", "enableReclaimable")):
-        for entry in conf.entries():
-            if action in conf.actions and entry.name == "gang" and not entry.is_enabled(switch):
-                message = f"plugin gang: {switch} false with action {action} lets whole gangs be evicted"
-                yield Finding(*_at(entry, switch), "warning", message)
+    for entry in conf.entries():
+        if "preempt" in conf.actions and entry.name == "gang" and not entry.is_enabled("enablePreemptable"):
+            message = "plugin gang: enablePreemptable false with action preempt lets whole gangs be evicted"
+            yield Finding(*_at(entry, "enablePreemptable"), "warning", message)
 
 
 def _load_source(conf: Configuration) -> Iterator[Finding]:

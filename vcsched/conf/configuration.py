@@ -5,12 +5,19 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from math import inf
+from typing import Protocol
 
+from vcsched.conf.action_arguments import protection_limit_s
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.compat import Compatibility
 from vcsched.conf.findings import Finding
 
 Place = tuple[int, int]
+
+
+class _Preemptor(Protocol):
+    def is_routed(self) -> bool: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,10 +67,22 @@ class Configuration:
         """Whether some action evicts by priority within a queue."""
         return "preempt" in self.actions or "gangpreempt" in self.actions
 
+    def lets_preempt(self, job: _Preemptor) -> bool:
+        """Return whether a job may evict by priority within its queue. A routed job always may, as it could under
+        kube-scheduler.
+        """
+        return self.preempts or job.is_routed()
+
     @property
     def reclaims(self) -> bool:
         """Whether some action takes back what queues have borrowed."""
         return "reclaim" in self.actions or "gangreclaim" in self.actions
+
+    @property
+    def protection_limit_s(self) -> float:
+        """The protection limit of the queues for which none is stated, or infinity."""
+        reclaiming = [name for name in self.actions if name in ("reclaim", "gangreclaim")]
+        return min((protection_limit_s(self.arguments_of(name)) for name in reclaiming), default=inf)
 
     def entries(self) -> Iterator[PluginEntry]:
         """Return all plugin entries in tier order."""

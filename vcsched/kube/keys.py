@@ -217,8 +217,11 @@ HIERARCHY_WEIGHTS = "volcano.sh/hierarchy-weights"
 FAIRSHARE_WEIGHT = "volcano.sh/fairshare-weight"
 """Namespace annotation: The plugin `fairshare` divides the namespace's usage by this number."""
 ROUTE = "vcsched.io/route"
-"""Namespace label: With the chart's `custom.pod_routing_enable`, `devices` sends the pods that ask for devices to
-vcsched, and `all` sends all pods."""
+"""Namespace label: `devices` sends the pods that ask for devices to vcsched, and `all` sends all pods."""
+TEAM = "vcsched.io/team"
+"""Namespace label, written by `team add`: All pods of the namespace go to vcsched, and it uses only its own queues."""
+ROUTED_FROM = "vcsched.io/routed-from"
+"""Pod annotation, written by admission: The scheduler that the pod named before it was sent to vcsched."""
 NODE_GROUP_LIMITS = "volcano.sh/nodegroup-resource-limits"
 """Queue annotation: A JSON map from node group to resource limits, for the plugin `nodegroup`."""
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from math import inf
 from typing import TYPE_CHECKING, NamedTuple, override
 
+from vcsched.kube.keys import ROUTED_FROM
 from vcsched.model import readiness
 from vcsched.model.status import BINDING, BOUND, PENDING, PIPELINED, STATUSES
 from vcsched.model.waiting.notes import Why
@@ -257,6 +258,13 @@ class Job:
     def is_service(self) -> bool:
         """Return whether the job is a service, whose pods run indefinitely and are replaced when they end."""
         return self.work_kind == SERVICE
+
+    def is_routed(self) -> bool:
+        """Return whether the job was written for another scheduler, and admission has sent its pods here."""
+        for task in self.tasks.values():
+            if not task.is_placeholder:
+                return ROUTED_FROM in task.pod.metadata.annotations
+        return False
 
     # -- counting predicates (spec 01 §3.5)
 

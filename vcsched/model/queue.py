@@ -20,6 +20,7 @@ class Queue:
         "_state",
         "borrowed_at",
         "created",
+        "default_protection_limit_s",
         "departures",
         "fault",
         "first_deferred",
@@ -44,6 +45,7 @@ class Queue:
         self.first_deferred = "", 0.0  # the uid of the first pod whose reclaim waits, and since when
         self.last_end = float("-inf")  # the unix time at which one of its jobs last finished
         self.last_ends: dict[str, float] = {}  # the same, by the name of each resource that the job has freed
+        self.default_protection_limit_s = float("inf")  # that of the configuration
         self.departures = 0  # counts jobs that have left it
         self.status_sent: dict[str, str] | None = None  # `allocated` of the last write, while that is on its way
         self.replace(obj)

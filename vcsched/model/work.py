@@ -107,13 +107,14 @@ def hours_text(gpu_hours: float, cpu_hours: float) -> str:
 def protection_limit_s(queue: Queue | None, queues: Mapping[str, Queue]) -> float:
     """Return the longest minimum run time that a pod in this queue may have, in seconds.
 
-    That is the shortest protection limit that the queue or an ancestor states, or infinity if none does.
+    That is the shortest protection limit that the queue or an ancestor states. If none does, it is that of the
+    configuration, which may be infinity.
     """
     limit = inf
     for each in with_named_parents(queue, queues):
         if (stated := _stated_s(each.obj.metadata.annotations, PROTECTION_LIMIT)) is not None:
             limit = min(limit, stated)
-    return limit
+    return limit if limit < inf or queue is None else queue.default_protection_limit_s
 
 
 def min_runtime_s(task: Task, queues: Mapping[str, Queue]) -> float:

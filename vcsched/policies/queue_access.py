@@ -1,5 +1,8 @@
 """Enforces `spec.allowedNamespaces` of Queues for jobs. Volcano reads that field only for NamespaceQueues (spec 12).
 
+A team that has a queue may use only that queue, and those whose lists name its namespace. So queues without a list,
+such as `default`, are open to everybody but teams.
+
 Users can edit every field that names a queue, so `Job.named_queue` is only a request. This module either grants the
 request, or sets `Job.denial` to the reason for denying it. Sessions start no pod of a denied job.
 
@@ -10,8 +13,8 @@ The queue in which a pod started is recorded in a pod condition, which users can
 scheduler restart, this record tells two cases apart: a running job was edited to name a forbidden queue, or the queue
 in which it started no longer allows its namespace. The history also attributes usage by this record.
 
-Jobs are checked when a session begins, so the order of events does not matter. While no Queue restricts its namespaces,
-nothing is checked or written.
+Jobs are checked when a session begins, so the order of events does not matter. While no Queue restricts its namespaces
+and no team has a queue, nothing is checked or written.
 """
 
 from collections.abc import Mapping
@@ -24,7 +27,8 @@ from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model import podflags
 from vcsched.model.namespace_queues import queue_name
-from vcsched.model.queue import ROOT, is_restricted, with_named_parents
+from vcsched.model.queue import ROOT, with_named_parents
+from vcsched.model.queue_lists import Lists, exclusion, lists_of
 from vcsched.model.status import TERMINATED
 
 if TYPE_CHECKING:
@@ -33,12 +37,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-
-Restrictions = dict[str, dict[str, frozenset[str]]]
-"""The `allowedNamespaces` lists that apply to each restricted queue, as {queue: {queue with the list: namespaces}}.
-
-The inner key is the queue itself, or an ancestor from which it inherits the list.
-"""
 
 
 class QueueAccess(Policy):
@@ -52,7 +50,8 @@ class QueueAccess(Policy):
         super().__init__(cache)
         self._is_enforced = True
         self._version = -1
-        self._restrictions: Restrictions = {}
+        self._restrictions: dict[str, Lists] = {}  # of all queues, or empty while nothing is restricted
+        self._teams: dict[str, str] = {}  # the queue of each team that has one, by namespace
         self._obstacles: dict[str, str] = {}
         self._queues: set[str] = set()  # those of the last session
 
@@ -75,16 +74,25 @@ class QueueAccess(Policy):
         jobs = state.touched if self._restrictions else {}
         if self._version != state.global_version:
             self._version = state.global_version
+            teams = self._queues_of_teams() if self._is_enforced else {}
             restrictions = _restrictions(state.queues) if self._is_enforced else {}
+            if not (teams or any(map(_restricts, restrictions.values()))):
+                restrictions = {}
             obstacles = _obstacles(state.queues, self._cache.namespace_queues.has_tree) if restrictions else {}
             if restrictions and not self._restrictions:
                 self._accept_started()
-            if restrictions != self._restrictions or obstacles != self._obstacles:
+            if (restrictions, teams, obstacles) != (self._restrictions, self._teams, self._obstacles):
                 jobs = state.jobs
-            self._restrictions, self._obstacles, self._queues = restrictions, obstacles, set(state.queues)
+            self._restrictions, self._teams, self._obstacles = restrictions, teams, obstacles
+            self._queues = set(state.queues)
         for job in list(jobs.values()):
             with state.object_faults.isolate(job):
                 self._judge(job)
+
+    def _queues_of_teams(self) -> dict[str, str]:
+        namespaces, is_team = self._state.namespaces, self._cache.options.is_team
+        named = self._cache.groups.namespace_queues.items()
+        return {name: queue_name(queue, name) for name, queue in named if queue and is_team(namespaces[name].metadata)}
 
     def _accept_started(self) -> None:
         """Record the current queue on every started pod, when the first `allowedNamespaces` list appears.
@@ -113,8 +121,8 @@ class QueueAccess(Policy):
     def _judge(self, job: Job) -> None:
         started = self._started(job) if self._restrictions else []
         recorded = {task.queue_name or podflags.charged_queue(task.pod) or "" for task in started}
-        exclusion = self._exclusion(job.named_queue, job.namespace)
-        denial = exclusion or (self._obstacle(job.named_queue, recorded) if started else "")
+        excluded = self._exclusion(job.named_queue, job.namespace)
+        denial = excluded or (self._obstacle(job.named_queue, recorded) if started else "")
         queue = self._queue_of_denied(job, recorded) if denial else job.named_queue
         if started and queue != job.named_queue:
             denial += f"; its started pods count against {f'queue {queue}' if queue else 'no queue'}"
@@ -127,17 +135,12 @@ class QueueAccess(Policy):
                 self._cache.accounting.set_phase(job, "Pending")
                 job.whole_with = 0
             self._cache.accounting.touch(job)
-        self._record(started, queue, is_excluded=bool(exclusion))
+        self._record(started, queue, is_excluded=bool(excluded))
 
     def _exclusion(self, queue: str, namespace: str) -> str:
         """Return why `allowedNamespaces` keeps a namespace out of a queue, or "" if it does not."""
-        for name, allowed in self._restrictions.get(queue, {}).items():
-            if namespace not in allowed:
-                return (
-                    f"namespace {namespace} may not use queue {queue}; "
-                    f"use another queue, or add the namespace to spec.allowedNamespaces of Queue {name}"
-                )
-        return ""
+        lists = self._restrictions.get(queue)
+        return "" if lists is None else exclusion(namespace, queue, lists, self._teams.get(namespace, ""))
 
     def _obstacle(self, queue: str, recorded: set[str]) -> str:
         """Return why a job's started pods cannot be charged to `queue`, or "" if they can.
@@ -210,22 +213,10 @@ def _obstacles(queues: Mapping[str, Queue], has_tree: bool) -> dict[str, str]:
     return found
 
 
-def _restrictions(queues: Mapping[str, Queue]) -> Restrictions:
-    """Return the `allowedNamespaces` lists that apply to each queue: the queue's own list and the lists of its
-    ancestors.
+def _restricts(lists: Lists) -> bool:
+    return any("*" not in allowed for allowed in lists.values())
 
-    A list that is empty or has `*` restricts nothing. The root queue's list is not inherited. An administrator may have
-    written that list only for NamespaceQueues, and inheriting it would shut other namespaces out of every queue.
-    """
-    lists: dict[str, frozenset[str]] = {}
-    for name, queue in queues.items():
-        if is_restricted(queue.obj):
-            lists[name] = frozenset(queue.obj.spec.allowed_namespaces)
-    found: Restrictions = {}
-    if not lists:
-        return found
-    for name, queue in queues.items():
-        for each in with_named_parents(queue, queues):
-            if each.name in lists and (each is queue or each.name != ROOT):
-                found.setdefault(name, {})[each.name] = lists[each.name]
-    return found
+
+def _restrictions(queues: Mapping[str, Queue]) -> dict[str, Lists]:
+    """Return the `allowedNamespaces` lists that apply to each queue, by the queue's name."""
+    return {name: lists_of([each.obj for each in with_named_parents(queue, queues)]) for name, queue in queues.items()}

@@ -6,6 +6,7 @@ import pytest
 
 from tests.support.actions.playing import LiveWorld
 from tests.support.deploy.rendering import chart
+from tests.support.plugins.configuring import without_stored_usage
 from tests.support.plugins.fairshare_worlds import GPU, HOUR, OWN, answer_read, fair, plugin_of, use, used
 from vcsched.kube.keys import RUNNING_ESTIMATE, USER
 from vcsched.kube.link import WriteConfigMap
@@ -15,7 +16,7 @@ from vcsched.kube.link import WriteConfigMap
 def conf():
     objects = chart(custom={"scheduler_reclaim_enable": True, "scheduler_user_fairshare_enable": True})
     text = objects["ConfigMap/vcsched-scheduler-configmap"]["data"]["volcano-scheduler.conf"]
-    return text.replace('persistState: "true"', 'persistState: "false"')  # a LiveWorld has no ConfigMaps
+    return without_stored_usage(text)
 
 
 @pytest.mark.slow

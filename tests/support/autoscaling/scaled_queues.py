@@ -3,12 +3,13 @@
 import pytest
 
 from tests.support.autoscaling import scaled_pools
+from tests.support.plugins.configuring import without_stored_usage
 from tests.system.week.cluster.client import MemoryClient
 from tests.system.week.cluster.scheduler import CONFIGURATIONS
 from vcsched.kube.http.errors import ApiError
 
 cluster_with = scaled_pools.cluster_with
-SHARING = CONFIGURATIONS["impatient"]
+SHARING = without_stored_usage(CONFIGURATIONS["impatient"])
 FURTHER = {
     "capacity": SHARING.replace("name: proportion", "name: capacity"),
     "tree": SHARING.replace("name: proportion", "{name: capacity, enableHierarchy: true}"),

@@ -1,6 +1,7 @@
 """Configurations and worlds for tests of one plugin with arguments."""
 
 import json
+import re
 from dataclasses import replace
 
 from tests.support.harness import SessionWorld
@@ -32,3 +33,8 @@ class WorldWithOptions(SessionWorld):
 
 def warnings_in(caplog):
     return [record.getMessage() for record in caplog.records if record.levelname == "WARNING"]
+
+
+def without_stored_usage(text):
+    """Return a configuration whose `fairshare` does not wait for its ConfigMap, which a world in memory lacks."""
+    return re.sub(r"""(fairshare.persistState: )["']true["']""", r"\1'false'", text)

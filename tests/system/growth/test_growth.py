@@ -8,6 +8,7 @@ import pytest
 from prometheus_client import generate_latest
 
 from tests.support.growth.installation import Installation
+from tests.support.plugins.configuring import without_stored_usage
 from tests.support.workloads import operators
 from tests.system.growth import census
 from tests.system.week.clock import DAY, HOUR
@@ -34,8 +35,7 @@ LIMITS = (
 )
 """The limits of the containers that keep recent entries. Each is set to 1, so that the first round fills them."""
 
-USERS = "  - name: fairshare\n    arguments: {fairshare.tenants: users}\n  - name: drf"
-SHARING = CONFIGURATIONS["sharing"].replace("  - name: drf", USERS)
+SHARING = without_stored_usage(CONFIGURATIONS["sharing"])
 
 
 def workloads(tag):

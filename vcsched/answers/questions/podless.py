@@ -39,7 +39,7 @@ def podless(
         for uid, each in ({} if cache.options.shard else workloads).items()
         if each.summary is not None
         and ((summary_for(cache.cluster_state, each) or each.summary).state or PENDING) in states
-        and each.summary.scheduler in cache.options.scheduler_names
+        and is_ours(cache, each)
         and namespace in ("", each.metadata.namespace)
         and _key(each) not in jobs  # these two spare most workloads the search below
         and f"{each.metadata.namespace}/{generated_name(uid)}" not in jobs
@@ -53,6 +53,13 @@ def podless(
                 for owner in controllers_of(meta, workloads):
                     found.pop(owner.metadata.uid, None)
     return [*(_job(cache, each) for each in found.values()), *_of_vcjobs(cache, vcjobs)]
+
+
+def is_ours(cache: SchedulerCache, workload: Workload) -> bool:
+    """Return whether a workload's pods will come to this scheduler, because they name it or are routed to it."""
+    named = workload.summary.scheduler if workload.summary is not None else ""
+    is_routed = bool(named) and workload.metadata.namespace in cache.derived.admission.routed
+    return is_routed or named in cache.options.scheduler_names
 
 
 def podless_job(cache: SchedulerCache, args: Mapping[str, Any]) -> Job | None:

@@ -36,7 +36,7 @@ def protections(scheduler: Scheduler, job: Job, code: str) -> list[Why]:
     There is one note for each different protection, such as a queue that is not reclaimable. `code` is the code of the
     reason why the job waits. The result is empty if evictions cannot help with that reason.
     """
-    if code not in _EVICTIONS_HELP or is_under_way(job) or not scheduler.configuration.may_evict:
+    if code not in _EVICTIONS_HELP or is_under_way(job) or not (scheduler.configuration.may_evict or job.is_routed()):
         return []
     found: dict[str, Why] = {}
     victims = _outranked(scheduler, scheduler.diagnoser.supply.demand_of(job), is_at_limit=code == codes.LIMIT)
@@ -59,7 +59,7 @@ def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) ->
     if job.queue is None or not (names := costliest_first(demand.needs.amounts)):
         return
     jobs: list[Job] = []
-    if scheduler.configuration.preempts:
+    if scheduler.configuration.lets_preempt(job):
         jobs += [other for other in job.queue.jobs.values() if other.priority < job.priority]
     if scheduler.configuration.reclaims and borrowers is not None and not is_at_limit:
         wanted = {demand.needs.share_name(name): demand.needs.amounts[name] for name in names}

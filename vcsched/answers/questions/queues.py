@@ -16,6 +16,7 @@ from vcsched.answers.questions.states import jobs_by_queue
 from vcsched.answers.questions.waiting import all_waiting
 from vcsched.answers.trials.plan import ignored_fields
 from vcsched.columns.space import PODS
+from vcsched.conf.sharing import missing_for_sharing
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.gpu_types import is_gpu, is_set_of_types
 from vcsched.model.queue import ROOT
@@ -51,6 +52,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
         + sorted(queue_warnings(cache.cluster_state, cache.cluster_state.queues.values())),
         autoscaled=cache.part(Autoscaler).is_on,
         outside=outside(cache, name, args.get("hidden", ())),
+        missing_for_sharing=list(missing_for_sharing(scheduler.configuration)),
     )
 
 

@@ -365,7 +365,8 @@ class Queues(Versioned):
     """The answer of `queues`, with each queue after its parent. `offered` names the resources that nodes have.
     `ignored` lists the fields of queues that no plugin reads, each with the cause, and `warnings` the ignored settings.
     `unavailable` is the part of `total` that is idle on nodes that take no pods. `types` repeats the shares for each
-    GPU type of the resource. `autoscaled` means that an autoscaler may add nodes with other resources."""
+    GPU type of the resource. `autoscaled` means that an autoscaler may add nodes with other resources.
+    `missingForSharing` says what the configuration lacks for teams that share the cluster."""
 
     resource: str
     total: str
@@ -377,6 +378,7 @@ class Queues(Versioned):
     warnings: list[str] = []
     autoscaled: bool = False
     outside: list[Outside] = []
+    missing_for_sharing: list[str] = []
 
 
 # ------------------------------------------------------------------ what if, and when

@@ -6,7 +6,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from vcsched.answers.questions.outside import pods_without_queue
-from vcsched.answers.questions.podless import podless
+from vcsched.answers.questions.podless import is_ours, podless
 from vcsched.answers.questions.schema import AllWaiting, Reason, Waiting
 from vcsched.answers.questions.states import PENDING, is_stopped, trouble_of
 from vcsched.cache.gangs.job_states import counts_as_waiting, owner_of
@@ -83,8 +83,7 @@ def namespaces(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> li
     """Return the namespaces that have jobs, workloads of this scheduler, or pods that hold devices outside
     any queue.
     """
-    workloads, ours = cache.derived.workloads.by_uid.values(), cache.options.scheduler_names
-    found = {each.metadata.namespace for each in workloads if each.summary and each.summary.scheduler in ours}
+    found = {each.metadata.namespace for each in cache.derived.workloads.by_uid.values() if is_ours(cache, each)}
     holders = {(task.namespace, task.request) for task in pods_without_queue(cache)}
     found |= {namespace for namespace, request in holders if any("/" in name for name in request.by_name)}
     return list(found | {job.namespace for job in cache.cluster_state.jobs.values()})

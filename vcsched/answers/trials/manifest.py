@@ -14,6 +14,7 @@ from vcsched.answers.trials.defaults import ManifestError, Obj, default_priority
 from vcsched.answers.trials.workloads import CONTROLLERS, is_predictable, made_of, why_no_pods
 from vcsched.conf import go_yaml
 from vcsched.kube import keys, yaml_text
+from vcsched.kube.merge_patch import merge_patch
 from vcsched.kube.nesting import without_nulls
 from vcsched.kube.objects import (
     KINDS,
@@ -33,7 +34,7 @@ from vcsched.kube.objects import (
 )
 from vcsched.kube.objects.admission import LimitRange, RuntimeClass
 from vcsched.kube.workloads import kinds
-from vcsched.kube.workloads.admission import AdmissionRules
+from vcsched.kube.workloads.admission import AdmissionRules, routing
 
 __all__ = ["Entry", "ManifestError", "read_manifest"]
 
@@ -252,6 +253,8 @@ def stored(
         return kinds.read(source, obj["apiVersion"], msgspec.json.encode(obj))
     kind = _KIND_OF[_kind(obj)]
     if kind is Pod:
+        if obj["metadata"]["namespace"] in rules.routed:
+            obj = merge_patch(obj, routing(obj, schedulers))
         given = obj["spec"].get("schedulerName") or "default-scheduler"
         if given not in schedulers:
             hint = "" if obj["spec"].get("schedulerName") else "; if an operator sets it, set it in this file too"

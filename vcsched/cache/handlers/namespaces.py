@@ -1,8 +1,10 @@
-"""Handlers for Namespaces, whose labels are matched by the namespaceSelector of affinity terms (spec 06 §2.12)."""
+"""Handlers for Namespaces. Their metadata names a default queue, marks teams, and is matched by the namespaceSelector
+of affinity terms (spec 06 §2.12).
+"""
 
 from typing import TYPE_CHECKING
 
-from vcsched.kube.keys import QUEUE_NAME
+from vcsched.kube.keys import QUEUE_NAME, ROUTE
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -10,15 +12,24 @@ if TYPE_CHECKING:
 
 
 def upsert(cache: SchedulerCache, obj: Namespace) -> None:
-    old = cache.cluster_state.namespaces.get(obj.metadata.name)
-    cache.cluster_state.namespaces[obj.metadata.name] = obj
-    if cache.options.gangs_from:
-        cache.derived.set_namespace_queue(obj.metadata.name, obj.metadata.annotations.get(QUEUE_NAME, ""))
-    if old is None or old.metadata.labels != obj.metadata.labels:
-        cache.cluster_state.counters.namespace_changed(obj.metadata.name)
+    state, meta = cache.cluster_state, obj.metadata
+    old = state.namespaces.get(meta.name)
+    state.namespaces[meta.name] = obj
+    is_team = cache.options.is_team(meta)
+    if is_team or (old is not None and cache.options.is_team(old.metadata)):
+        state.global_version += 1  # it may now use other queues
+    if is_team or meta.labels.get(ROUTE) == "all":
+        cache.derived.admission.routed.add(meta.name)
+    else:
+        cache.derived.admission.routed.discard(meta.name)
+    has_queue = is_team or cache.options.gangs_from
+    cache.derived.set_namespace_queue(meta.name, meta.annotations.get(QUEUE_NAME, "") if has_queue else "")
+    if old is None or old.metadata.labels != meta.labels:
+        state.counters.namespace_changed(meta.name)
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.groups.namespace_queues.pop(key, None)
+    cache.derived.admission.routed.discard(key)
     if cache.cluster_state.namespaces.pop(key, None) is not None:
         cache.cluster_state.counters.namespace_changed(key)

@@ -52,6 +52,7 @@ class Options:
     schedule_period: float
     schedule_at_once: bool
     gangs_from: tuple[str, ...] = ()
+    team_namespaces: tuple[str, ...] = ()
     force_delete: str = "annotated"
     node_autoscaling: str = "auto"
     node_wait: float = 900.0
@@ -138,6 +139,7 @@ FLAGS: tuple[Flag, ...] = (
     Flag("schedule-period", DURATION, 1.0, "pause between two sessions"),
     Flag("schedule-at-once", BOOL, False, "start a session early when a job arrives that could start"),
     Flag("gangs-from", SLICE, (), "also form gangs from: groups (of other APIs), owners (Jobs, JobSets and others)"),
+    Flag("team-namespaces", SLICE, (), "namespaces that count as teams without the label vcsched.io/team"),
     Flag("workload-kinds", STRING, "", "further kinds of owners and their roles, as a YAML list"),
     Flag(
         "force-delete", STRING, "annotated", "pods to end on a dead node: annotated, batch (those of all jobs), never"

@@ -99,6 +99,7 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
     return CacheOptions(
         scheduler_names=options.scheduler_name,
         default_queue=options.default_queue,
+        team_namespaces=options.team_namespaces,
         node_selector=tuple(_pairs(options.node_selector)),
         is_part=member is not None,
         gangs_from=gangs_from(options, member),

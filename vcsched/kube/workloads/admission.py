@@ -7,6 +7,7 @@ import re
 
 import msgspec
 
+from vcsched.kube.keys import ROUTED_FROM
 from vcsched.kube.objects.admission import LimitRange, RuntimeClass
 from vcsched.kube.objects.workload import TemplateTraits
 from vcsched.kube.workloads.defaults import default_pod
@@ -17,9 +18,13 @@ _OF_INJECTORS = re.compile("inject|sidecar|gcsfuse|dapr|linkerd|istio")
 
 
 class AdmissionRules:
-    """The cluster's LimitRanges and RuntimeClasses, which can be applied to a new pod as admission would."""
+    """The cluster's LimitRanges and RuntimeClasses, which can be applied to a new pod as admission would.
+
+    `routed` has the namespaces in which admission sends all pods to this scheduler.
+    """
 
     def __init__(self) -> None:
+        self.routed: set[str] = set()
         self.limit_ranges: dict[str, dict[str, LimitRange]] = {}
         self.runtime_classes: dict[str, RuntimeClass] = {}
 
@@ -46,6 +51,14 @@ class AdmissionRules:
             spec["overhead"] = runtime.overhead.pod_fixed
             spec["nodeSelector"] = mapping(spec, "nodeSelector") | runtime.scheduling.node_selector
             spec["tolerations"] += msgspec.to_builtins(runtime.scheduling.tolerations)
+
+
+def routing(pod: Obj, schedulers: tuple[str, ...]) -> Obj:
+    """Return the merge patch that sends a new pod to the first of `schedulers`, or {} if it names one of them."""
+    named = text(pod, "spec.schedulerName") or "default-scheduler"
+    if named in schedulers:
+        return {}
+    return {"metadata": {"annotations": {ROUTED_FROM: named}}, "spec": {"schedulerName": schedulers[0]}}
 
 
 def traits_of(template: Obj) -> TemplateTraits:

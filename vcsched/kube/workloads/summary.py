@@ -37,7 +37,7 @@ def summary_of(obj: Obj, status: Status, suspend: str, pod_sets: list[PodSet]) -
         cancellation=cancellation_in(mapping(obj, "metadata.annotations")),
         is_only_suspended=status.is_aborted and bool(suspend),
         is_managed_by_kueue=keys.KUEUE_QUEUE in mapping(obj, "metadata.labels"),
-        user=user_in(template),
+        user=user_in(template) or user_in(obj),
         limit_s=min(filter(None, (limit_of([obj]), limit_of([each.template for each in pod_sets]))), default=0),
         is_whole_gang=len(pod_sets) == 1 and _is_whole_gang(obj, pod_sets[0]),
         priority_class=text(template, "spec.priorityClassName"),

@@ -158,9 +158,8 @@ class Workloads:
         found = None if keys.GROUP_MIN_MEMBER in pod.metadata.annotations else self._of_owner(pod)
         if found is None or found.origin is None:
             return None
-        if not (
-            found.origin.is_staged or found.origin.source == kinds.LEADER_WORKER_SET.name or topology_of(found.chain)
-        ):
+        has_rules = found.origin.is_staged or found.origin.source == kinds.LEADER_WORKER_SET.name
+        if not (has_rules or topology_of(found.chain) or _needs_author(pod, found.chain)):
             return None
         role = podflags.role(pod) or found.role
         return Member(podflags.job_key(pod), role, found.name, found.origin, found.chain, has_podgroup=True)
@@ -208,6 +207,15 @@ def topology_of(chain: list[Workload]) -> dict[str, str]:
     return {key: text for annotations in stated for key, text in annotations.items() if key in _OF_OWNERS}
 
 
+def author_of(chain: list[Workload]) -> str:
+    """Return the user that the nearest of the workloads in `chain` names, or ""."""
+    return next((name for each in chain if (name := each.metadata.annotations.get(keys.USER))), "")
+
+
+def _needs_author(pod: Pod, chain: list[Workload]) -> bool:
+    return not pod.metadata.annotations.get(keys.USER) and bool(author_of(chain))
+
+
 def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own_job: bool) -> bool:
     """Return whether a pod needs a gang that is derived from its owner `origin`.
 
@@ -216,7 +224,7 @@ def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own
     topology, a queue or a minimum run time.
     """
     given = pod.metadata.annotations
-    if topology_of(chain) or any(each.note for each in chain):
+    if topology_of(chain) or any(each.note for each in chain) or _needs_author(pod, chain):
         return True
     is_generated = keys.GROUP_NAME in given
     if not is_generated and network_topology(given) is not None:

@@ -13,7 +13,7 @@ from vcsched.kube.workloads.queues import queue_of
 from vcsched.kube.workloads.references import reference_to
 from vcsched.model import generated_group
 from vcsched.model.amounts.resources import quantities
-from vcsched.model.workloads.membership import TOPOLOGY, Member, Workloads, topology_of
+from vcsched.model.workloads.membership import TOPOLOGY, Member, Workloads, author_of, topology_of
 from vcsched.model.workloads.minima import role_minima, roles_of
 from vcsched.model.workloads.ray import replica_policies
 
@@ -141,8 +141,8 @@ def is_of_operator(group: PodGroup) -> bool:
 def completed(group: PodGroup, job: Job, tasks: list[Task], member: Member) -> PodGroup:
     """Return a copy of a PodGroup that an operator has created, completed from the workload that owns its pods.
 
-    The copy gets the workload's topology request. If the workload creates its pods in stages, the copy also gets the
-    minima of the present stage. Raises `Obstacle`.
+    The copy gets the workload's topology request and author. If the workload creates its pods in stages, the copy also
+    gets the minima of the present stage. Raises `Obstacle`.
     """
     meta, spec, origin = group.metadata, group.spec, member.origin
     if origin is not None and origin.is_staged and follows_roles(origin, member.chain, tasks):
@@ -152,7 +152,8 @@ def completed(group: PodGroup, job: Job, tasks: list[Task], member: Member) -> P
         spec = replace(spec, priority_class_name=spec.priority_class_name or _priority_class_of(tasks))
     asked = topology_of(member.chain)
     spec = replace(spec, network_topology=spec.network_topology or generated_group.network_topology(asked))
-    return replace(group, metadata=replace(meta, annotations=asked | meta.annotations), spec=spec)
+    author = {keys.USER: name} if (name := author_of(member.chain)) else {}
+    return replace(group, metadata=replace(meta, annotations=asked | meta.annotations | author), spec=spec)
 
 
 def _priority_class_of(tasks: list[Task]) -> str:
@@ -197,12 +198,12 @@ def _stated_minimum(origin: Workload, chain: list[Workload]) -> int | None:
 def follows_roles(origin: Workload, chain: list[Workload], tasks: list[Task]) -> bool:
     """Return whether a gang must reach the minimum of each role. Raises `Obstacle`.
 
-    Return False if an annotation sets a minimum below the workload's own, or if the pods have the annotation
-    `group-min-member`. Also return False if some pod has none of the workload's roles, for example because it lacks the
-    operator's role label.
+    Return False if an annotation sets a minimum below the workload's own, if the pods have the annotation
+    `group-min-member`, or if `_was_no_gang` holds. Also return False if some pod has none of the workload's roles, for
+    example because it lacks the operator's role label.
     """
     names, said = {role.name for role in origin.roles}, _stated_minimum(origin, chain)
-    if said is not None and said < origin.minimum:
+    if said < origin.minimum if said is not None else _was_no_gang(origin, chain, tasks):
         return False
     return all(task.role in names and keys.GROUP_MIN_MEMBER not in task.pod.metadata.annotations for task in tasks)
 
@@ -221,11 +222,28 @@ def _of_owner(
         return min(said, origin.size - absent) if origin.size else said, roles
     if origin.source == kinds.JOB.name and not TOPOLOGY.isdisjoint((*inherited, *youngest.annotations)):
         return origin.size, {}
+    if _was_no_gang(origin, chain, tasks):
+        return 1, {}
     if _is_scaled(origin, chain) and any(task.pod.spec.node_name for task in tasks):
         single = {each.name for each in origin.roles if each.replica_size == 1}
         roles = {name: 1 if name in single else least for name, least in roles.items()}
         return max(1, sum(roles.values())), roles
     return origin.minimum - absent, roles
+
+
+def _was_no_gang(origin: Workload, chain: list[Workload], tasks: list[Task]) -> bool:
+    """Return whether the pods of a Job or JobSet start one by one, because they were written for another scheduler.
+
+    These kinds also run independent tasks, which that scheduler would start in waves. A JobSet that belongs to a
+    TrainJob, has exclusive domains or asks for a topology stays a gang.
+    """
+    if not tasks or keys.ROUTED_FROM not in (given := tasks[0].pod.metadata.annotations):
+        return False
+    if origin.source == kinds.JOB_SET.name and (
+        chain[-1] is not origin or any(each.exclusive for each in origin.roles)
+    ):
+        return False
+    return origin.source in (kinds.JOB.name, kinds.JOB_SET.name) and TOPOLOGY.isdisjoint((*topology_of(chain), *given))
 
 
 def minimum_scale(member: Member) -> int:

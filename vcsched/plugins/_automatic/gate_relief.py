@@ -44,7 +44,7 @@ def _victims(ssn: Session, tasks: list[Task], together: Task) -> Iterator[list[T
     job = tasks[0].job
     if job is None or job.queue is None:
         return
-    if ssn.configuration.preempts and job.priority > min(ssn.cluster_state.priorities.counts):
+    if ssn.configuration.lets_preempt(job) and job.priority > min(ssn.cluster_state.priorities.counts):
         for pods in _evictable(job, [other for other in job.queue.jobs.values() if other.priority < job.priority]):
             yield ssn.preemptable(tasks[0], pods)
     if ssn.configuration.reclaims and ssn.preemptive(job.queue, tasks):

@@ -108,7 +108,7 @@ class QueueLimits(Plugin):
         Running jobs, admitted jobs, and an earlier job for which the cap is reserved all count against the limit.
         """
         ssn = self._ssn
-        may_preempt = ssn.configuration.preempts and job.priority > min(ssn.cluster_state.priorities.counts)
+        may_preempt = ssn.configuration.lets_preempt(job) and job.priority > min(ssn.cluster_state.priorities.counts)
         below = job.priority if may_preempt else None
         for column, amount in ssn.limits.narrow_needs(job).items():
             for limit in ssn.limits.narrow(job):

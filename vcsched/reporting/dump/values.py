@@ -39,7 +39,7 @@ READ = frozenset((
     keys.KUEUE_WORKLOAD, keys.GPU_UNHEALTHY_IDS, keys.GPU_INDEX, keys.VGPU_REGISTER, keys.VGPU_MODE, keys.VGPU_USE_UUID,
     keys.VGPU_NO_USE_UUID, keys.VGPU_GROUP_POLICY, keys.VGPU_IDS, keys.VOLCANO_GROUP_NAME, keys.USE_GPU_TYPE,
     keys.NO_USE_GPU_TYPE, keys.HAMI_VNPU_CORE, keys.VNPU_MODE, keys.NPU_CORE, keys.NPU_BASE_DEVICES, keys.ASCEND_REAL,
-    keys.WORK_KIND, keys.USER, keys.HUB_USER, keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER,
+    keys.ROUTED_FROM, keys.WORK_KIND, keys.USER, keys.HUB_USER, keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER,
     keys.DEFAULT_TIME_LIMIT, keys.MAX_TIME_LIMIT, keys.IDLE_WARN_AFTER, keys.IDLE_END_AFTER,
 ))  # fmt: skip
 """The annotations that the scheduler reads. Only these are written to the dump.

@@ -35,15 +35,12 @@ from vcsched.scheduler import Scheduler
 
 _FLAGS = shipped.scheduler_flags()
 _SHIPPED = shipped.CONFIGURATION.read_text()
-_SHARING = _SHIPPED.replace("allocate, ", "allocate, reclaim, ").replace(
-    "- name: gang", "- name: gang\n    enableReclaimable: false"
-)
 OWNERS = workloads.SPARK, workloads.JOB
 """The workloads that the scheduler watches. Each further watch makes a week slower."""
 CONFIGURATIONS = {
     "shipped": _SHIPPED,
-    "sharing": _SHARING,  # the chart with custom.scheduler_reclaim_enable
-    "impatient": _SHARING + "configurations: [{name: reclaim, arguments: {patience: 0s}}]\n",
+    "sharing": shipped.sharing_configuration(),  # the chart with custom.scheduler_reclaim_enable
+    "impatient": shipped.sharing_configuration(patience="0s"),
 }
 
 
@@ -73,7 +70,7 @@ class Replica:
         loop.spawn(ensure_queue(client, options.default_queue, reclaimable=True))
         self._watches = [loop.spawn(each.run()) for each in reflectors]
         AutoscalerWatches(client, self._cache.link.put, options.node_autoscaling, self._watch).begin()
-        self._catch_up()
+        self.catch_up()
         self._cache.successors.find_partially_bound()
 
     def stop(self):
@@ -85,13 +82,13 @@ class Replica:
 
     def session(self):
         """Run one session, and return its writes once they are applied."""
-        self._catch_up()
+        self.catch_up()
         self._scheduler.run_once()
         self._cache.outbox.flush()
         applied = []
         while writes := self._take_writes():
             self._loop.spawn(self._apply(writes))
-            self._catch_up()
+            self.catch_up()
             applied += writes
         return applied
 
@@ -152,7 +149,7 @@ class Replica:
     def _watch(self, reflector):
         self._watches.append(self._loop.spawn(reflector.run()))
 
-    def _catch_up(self):
+    def catch_up(self):
         self._loop.settle()
         self._cache.drain()
 

@@ -6,7 +6,7 @@ from tests.support.deploy.rendering import chart
 from tests.system.week.clock import HOUR, MINUTE
 from tests.system.week.cluster import manifests
 from tests.system.week.company.scenario import gpus
-from tests.system.week.faults.marks import known_fault, require
+from tests.system.week.faults.marks import require
 
 pytestmark = pytest.mark.slow
 
@@ -37,7 +37,6 @@ def test_a_reclaimed_job_starts_again(shared, has_policy):
     assert shared.starts(job, HOUR), job.state
 
 
-@known_fault("the chart's configuration for reclaim ignores disruption budgets")
 def test_reclaim_takes_a_borrowed_gang_and_keeps_the_budget_of_a_server_within_its_share(shared):
     gang = shared.submit("train", "borrower", gpus=1, size=6, priority="serving")
     shared.run(10 * MINUTE)

@@ -38,7 +38,6 @@ class EvictionProspects:
 
     def __init__(self, ssn: Session, obtainable: Obtainable, entitlements: Entitlements) -> None:
         self._ssn, self._amounts, self._entitlements = ssn, obtainable, entitlements
-        self._preempts = ssn.configuration.preempts and not ssn.compat.admission_ignores_evictions
         self._reclaims = ssn.configuration.reclaims and not ssn.compat.admission_ignores_evictions
         self._obtainable: dict[tuple[Queue, int], list[float] | None] = {}
         self.hints: list[RetryHint] = []
@@ -50,7 +49,8 @@ class EvictionProspects:
     def could_make_room(self, job: Job) -> bool:
         """Return whether the job may evict, and evictions could free its minimum."""
         ssn, queue, self.hints = self._ssn, job.queue, []
-        if not (self._preempts or self._reclaims) or queue is None:
+        preempts = ssn.configuration.lets_preempt(job) and not ssn.compat.admission_ignores_evictions
+        if not (preempts or self._reclaims) or queue is None:
             return False
         if job.refusal is not None and job.refusal.stage == codes.QUEUE_FAULT:
             return False
@@ -60,7 +60,7 @@ class EvictionProspects:
         if not all(name in ssn.space.index for name in minimum):
             return False
         asked = [(ssn.space.index[name], amount) for name, amount in minimum.items()]
-        if self._preempts and self._by_preempting(job, queue, asked):
+        if preempts and self._by_preempting(job, queue, asked):
             return True
         if not self._reclaims:
             return False

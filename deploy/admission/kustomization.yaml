@@ -9,3 +9,5 @@ resources:
   - pods.yaml
   - queues.yaml
   - request-pods.yaml
+  - teams
+  - users

@@ -20,9 +20,9 @@ custom:
   webhook_enable: false
   # Helm makes the webhook's certificate; under Argo CD, which would make a new one with each sync, let cert-manager do it.
   webhook_cert_manager: false
-  # In namespaces with the label vcsched.io/route=devices, pods that ask for devices go to vcsched, whatever scheduler they
-  # name; with vcsched.io/route=all, all pods do (docs/reference/routing.md). Before Kubernetes 1.36, this starts the webhook.
-  pod_routing_enable: false
+  # This release gets the pods of namespaces with the label vcsched.io/team or vcsched.io/route (docs/reference/teams.md).
+  # Set it to false in all but one release of a cluster.
+  pod_routing_enable: true
   # CRDs that exist and belong to something else are left alone. `helm template` and Argo CD cannot see them: there, set
   # this to false if Volcano's CRDs are to stay.
   crds_enable: true
@@ -41,11 +41,12 @@ custom:
 
   scheduler_name: ~ # a name or a list of names; default: volcano
   scheduler_config_override: ~ # scheduler.conf, as text or a map; default: deploy/volcano-scheduler.conf
-  # For teams that share a cluster: a queue below its share evicts jobs that have borrowed it, whole gangs included.
+  # For teams that share a cluster: a queue below its share evicts jobs that have borrowed it, whole gangs included. It also
+  # brings disruption budgets, a limit on protections and fairness between users (docs/tasks/share-a-cluster.md).
   # It changes the default configuration, so it cannot be combined with scheduler_config_override.
   scheduler_reclaim_enable: false
-  # Inside a queue, the user who has used the fewest GPUs of late goes first, and a policy keeps people from naming another
-  # user (docs/concepts/fairshare.md#users). It cannot be combined with scheduler_config_override either.
+  # Fairness between users without reclaim: inside a queue, the user who has used the fewest GPUs of late goes first
+  # (docs/concepts/fairshare.md#users). It cannot be combined with scheduler_config_override either.
   scheduler_user_fairshare_enable: false
   # Which pods are ended on a dead node, where they may still run (docs/tasks/node-failures.md).
   scheduler_force_delete: ~ # annotated (the default), batch (those of all batch jobs) or never

@@ -20,6 +20,7 @@ from tests.support.deploy.rendering import (
     rights,
 )
 from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import without_stored_usage
 from tests.support.programs import program
 from tests.support.workloads.described_kinds import DOCUMENTED_KINDS
 from tests.system.week.cluster.scheduler import CONFIGURATIONS
@@ -117,7 +118,7 @@ def test_the_package_knows_the_flags_and_the_configuration_of_a_default_installa
 @pytest.mark.parametrize(("is_on", "running"), [(True, [0, 2]), (False, [4, 0])])
 def test_one_value_lets_a_gang_reclaim_its_share_from_another_gang(is_on, running):
     config_map = chart(custom={"scheduler_reclaim_enable": is_on})["ConfigMap/vcsched-scheduler-configmap"]
-    cluster = Cluster(parse(config_map["data"]["volcano-scheduler.conf"]))
+    cluster = Cluster(parse(without_stored_usage(config_map["data"]["volcano-scheduler.conf"])))
     cluster.nodes(4, cpu=4)
 
     for name, pods in ("borrower", 4), ("owner", 2):
@@ -135,8 +136,7 @@ def test_the_week_shares_with_the_configuration_of_that_value():
 
 
 def test_reclaim_comes_with_the_rights_of_the_same_configuration_as_an_override():
-    expected = yaml.safe_load(CONFIGURATION) | {"actions": "enqueue, allocate, reclaim, backfill"}
-    expected["tiers"][0]["plugins"][1]["enableReclaimable"] = False
+    expected = yaml.safe_load(shipped.sharing_configuration())
     role = "ClusterRole/vcsched-scheduler"
 
     objects = chart(custom={"scheduler_reclaim_enable": True})

@@ -75,6 +75,7 @@ def test_the_webhook_alone_is_served_and_reachable_and_checks_nothing_else() -> 
 
     assert objects.keys() - older(POLICIES).keys() == {
         WEBHOOK,
+        "MutatingWebhookConfiguration/vcsched-teams",
         *(f"{kind}/vcsched-webhook" for kind in ("Issuer", "Certificate", "Service")),
     }
     assert {"--webhook-address=:8443", "--webhook-checks=false"} <= set(container(objects[THE_CONTROLLERS])["args"])

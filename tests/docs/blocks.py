@@ -48,7 +48,9 @@ class Block(NamedTuple):
             return "tools"
         if any(re.search(" rollout status | exec .*deployment/", command) for command in self.commands):
             return "kubelets"
-        is_real = any(re.search(r"^helm | -k deploy|-n volcano-system|--from volcano", each) for each in self.commands)
+        is_real = any(
+            re.search(r"^helm | -k deploy|-n volcano-system|--from volcano| team add ", each) for each in self.commands
+        )
         return "control plane" if is_real else "simulator"
 
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 import msgspec
 import yaml
 
-from tests.docs import reference, results, timers
+from tests.docs import reference, results, team_manifests, timers
 from vcsched.answers.questions.schema import ANSWERS
 from vcsched.answers.trials.conf_check import arguments_of
 from vcsched.conf.action_arguments import DECLARE
@@ -208,6 +208,7 @@ def scale_up_phases() -> str:
 
 
 FILES = {
+    **team_manifests.FILES,
     "docs/images/scale-up-phases.dot": scale_up_phases,
     "benchmarks/RESULTS.md": results.page,
     "docs/reference/annotations.md": reference.annotations,

@@ -10,7 +10,7 @@ from tests.docs.blocks import TUTORIAL, Shell
 from tests.support.cli.processes import is_alive
 from tests.support.deploy.rendering import chart
 from tests.support.polling import eventually
-from vcsched.cli.sandbox import configuration
+from vcsched.cli.shipped import sharing_configuration
 
 STATUS = "status of the command: "
 
@@ -53,4 +53,4 @@ def test_the_tutorial_prints_what_is_shown_and_leaves_nothing_behind(tmp_path):
 def test_the_sandbox_has_the_chart_s_configuration_with_reclaim():
     config_map = chart(custom={"scheduler_reclaim_enable": True})["ConfigMap/vcsched-scheduler-configmap"]
 
-    assert yaml.safe_load(configuration()) == yaml.safe_load(config_map["data"]["volcano-scheduler.conf"])
+    assert yaml.safe_load(sharing_configuration()) == yaml.safe_load(config_map["data"]["volcano-scheduler.conf"])

@@ -14,6 +14,7 @@ from vcsched.controllers.objects import (
     Obj,
     annotations_of,
     at,
+    author_of,
     created_s,
     is_deleting,
     is_owned_by,
@@ -127,6 +128,7 @@ def _job(cron: Obj, due: datetime) -> Obj:
     template = at(cron, "spec", "jobTemplate") or {}
     meta = owned_meta(kinds.CRON_JOB, cron, f"{name_of(cron)}-{int(due.timestamp()) // 60}")
     annotations = annotations_of(template) | {keys.CRON_SCHEDULED: due.isoformat().replace("+00:00", "Z")}
+    annotations |= author_of(template) or author_of(cron)
     meta |= {"labels": labels_of(template), "annotations": annotations}
     return {"metadata": meta, "spec": template.get("spec") or {}}
 

@@ -16,6 +16,7 @@ from vcsched.controllers.objects import (
     Note,
     Obj,
     at,
+    author_of,
     is_deleting,
     is_owned_by,
     key_of,
@@ -107,7 +108,8 @@ def job_of(flow: Obj, step: Obj, template: Obj) -> Obj:
         keys.CREATED_BY_FLOW: f"{namespace}.{name_of(flow)}",
     }
     labels = {name: value for name, value in origin.items() if len(value) <= 63}
-    meta = owned_meta(kinds.JOB_FLOW, flow, job_name(flow, step["name"])) | {"labels": labels, "annotations": origin}
+    meta = owned_meta(kinds.JOB_FLOW, flow, job_name(flow, step["name"]))
+    meta |= {"labels": labels, "annotations": origin | author_of(flow)}
     return {"metadata": meta, "spec": merged(template.get("spec") or {}, at(step, "patch", "jobSpec"))}
 
 

@@ -5,7 +5,9 @@ from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
 from typing import Any, NamedTuple
 
+from vcsched.kube.keys import USER
 from vcsched.kube.objects.kinds import Resource
+from vcsched.kube.workloads.summary import user_in
 from vcsched.kube.write.bodies import now_text
 
 Obj = dict[str, Any]
@@ -59,6 +61,11 @@ def key_of(obj: Obj) -> str:
 
 def annotations_of(obj: Obj | None) -> dict[str, str]:
     return at(obj, "metadata", "annotations") or {}
+
+
+def author_of(obj: Obj) -> dict[str, str]:
+    """Return the annotation that names the user of an object or template, or {} if it names none."""
+    return {USER: name} if (name := user_in(obj)) else {}
 
 
 def labels_of(obj: Obj | None) -> dict[str, str]:

@@ -1,4 +1,4 @@
-# kubectl apply -k deploy/admission/users, where fairshare has users as its tenants. See docs/concepts/fairshare.md.
+# Part of deploy/admission: nobody writes another user's name. See docs/reference/teams.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

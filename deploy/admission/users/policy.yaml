@@ -10,8 +10,11 @@ spec:
       - { operations: [CREATE, UPDATE], apiVersions: ["*"], apiGroups: [""], resources: [pods, replicationcontrollers] }
       - operations: [CREATE, UPDATE]
         apiVersions: ["*"]
+        apiGroups: [apps]
+        resources: [daemonsets, deployments, replicasets, statefulsets]
+      - operations: [CREATE, UPDATE]
+        apiVersions: ["*"]
         apiGroups:
-          - apps
           - batch
           - argoproj.io
           - batch.volcano.sh
@@ -20,13 +23,22 @@ spec:
           - kubeflow.org
           - leaderworkerset.x-k8s.io
           - ray.io
+          - scheduler.grove.io
           - scheduling.k8s.io
           - scheduling.volcano.sh
           - scheduling.x-k8s.io
+          - serving.knative.dev
           - sparkoperator.k8s.io
+          - tekton.dev
           - trainer.kubeflow.org
+          - workspace.devfile.io
         resources: ["*"]
         scope: Namespaced
+  matchConditions: # they make most requests, and would pass `isController`
+    - name: not-by-the-control-plane
+      expression: >-
+        !request.userInfo.username.startsWith('system:serviceaccount:kube-system:')
+        && request.userInfo.username != 'system:kube-controller-manager'
   # Each variable up to `names` is a list with an entry for the new object and, in an update, one for the old.
   variables:
     - name: objects
@@ -51,6 +63,10 @@ spec:
               .map(k, k in w.spec && type(w.spec[k]) == list, w.spec[k])[?0].orValue([])
           + ['pytorch', 'tf', 'mpi', 'xgb', 'paddle', 'jax'].map(k, k + 'ReplicaSpecs')
               .map(k, k in w.spec, w.spec[k].map(role, w.spec[k][role]))[?0].orValue([])))
+    # JupyterHub, which acts as a service account, names its users with a key of its own.
+    - name: keys
+      expression: >-
+        ['vcsched.io/user'] + (request.userInfo.username.startsWith('system:serviceaccount:') ? [] : ['hub.jupyter.org/username'])
     # Joined and split again, because Kubernetes 1.30 cannot flatten lists. A line end within a name is spelled out first,
     # or that name would pass as its lines.
     - name: names
@@ -58,21 +74,20 @@ spec:
         variables.parts.map(all, all.map(parts, parts.map(p, type(p) == map && size(p) > 0,
           [p, p.?metadata.orValue({}), p.?template.?metadata.orValue({})].map(m, type(m) == map,
             (has(m.annotations) && type(m.annotations) == map
-              ? string(m.annotations[?'vcsched.io/user'].orValue('')).replace('\n', '<line end>') : '')
+              ? variables.keys.map(k, k in m.annotations, string(m.annotations[k]).replace('\n', '<line end>')).join('\n') : '')
             + '\n' + (has(m.labels) && type(m.labels) == map
               ? string(m.labels[?'vcsched.io/user'].orValue('')).replace('\n', '<line end>') : '')
           ).join('\n')).join('\n')).join('\n').split('\n').filter(name, name != ''))
     - name: others
       expression: >-
         variables.names[0].filter(name, name != request.userInfo.username && !(oldObject != null && name in variables.names[1]))
-    - name: owner
-      expression: object.metadata.?ownerReferences.orValue([]).filter(r, r.?controller.orValue(false))
     # A system account that creates such objects in all namespaces, writes the status of the owner, or is the owning pod.
+    # The chart uses this expression in a match condition too, so it reads no other variable.
     - name: isController
       expression: >-
         request.userInfo.username.startsWith('system:') && (
           authorizer.group(request.resource.group).resource(request.resource.resource).check('create').allowed()
-          || variables.owner.exists(r,
+          || object.metadata.?ownerReferences.orValue([]).filter(r, r.?controller.orValue(false)).exists(r,
             r.uid in request.userInfo.?extra[?'authentication.kubernetes.io/pod-uid'].orValue([])
             || authorizer.group(r.apiVersion.contains('/') ? r.apiVersion.split('/')[0] : '').resource(r.kind.lowerAscii() + 's')
                  .subresource('status').namespace(request.namespace).check('update').allowed()))

@@ -3,6 +3,7 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: vcsched
   annotations:
+    admissions.enforcer/disabled: "true" # or AKS edits the selectors
     cert-manager.io/inject-ca-from: volcano-system/vcsched-webhook
 webhooks:
   - name: mutate-pods.vcsched.volcano.sh
@@ -21,6 +22,7 @@ webhooks:
     sideEffects: None
     timeoutSeconds: 5
     failurePolicy: Fail
+    reinvocationPolicy: IfNeeded # a pod gets the gate only once it has been routed to this scheduler
   - name: mutate-jobs.vcsched.volcano.sh
     clientConfig:
       service: { namespace: volcano-system, name: vcsched-webhook, path: /jobs/mutate }
@@ -54,6 +56,7 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: vcsched
   annotations:
+    admissions.enforcer/disabled: "true" # or AKS edits the selectors
     cert-manager.io/inject-ca-from: volcano-system/vcsched-webhook
 webhooks:
   - name: validate-jobs.vcsched.volcano.sh

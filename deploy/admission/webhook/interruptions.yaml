@@ -5,6 +5,7 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: vcsched-interruptions
   annotations:
+    admissions.enforcer/disabled: "true" # or AKS edits the selectors
     cert-manager.io/inject-ca-from: volcano-system/vcsched-webhook
 webhooks:
   - name: interruptions.vcsched.volcano.sh

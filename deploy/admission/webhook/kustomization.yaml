@@ -7,6 +7,7 @@ resources:
   - ../interruptions
   - configurations.yaml
   - interruptions.yaml
+  - teams.yaml
   - service.yaml
   - certificate.yaml
 replacements:

@@ -4,11 +4,13 @@
 {{- $conf := .Files.Get "files/volcano-scheduler.conf" }}
 {{- if $custom.scheduler_reclaim_enable }}
 {{- if $custom.scheduler_config_override }}
-{{- fail "custom.scheduler_reclaim_enable cannot be combined with custom.scheduler_config_override; turn it off, and in your configuration add the action reclaim after allocate and set enableReclaimable: false on the plugin gang" }}
+{{- fail "custom.scheduler_reclaim_enable cannot be combined with custom.scheduler_config_override; turn it off, and add to your configuration what `vcsched check-conf` names" }}
 {{- end }}
 {{- $conf = $conf | replace "allocate, " "allocate, reclaim, " | replace "- name: gang" "- name: gang\n    enableReclaimable: false" }}
+{{- $conf = $conf | replace "- name: conformance" "- name: conformance\n  - name: pdb" }}
+{{- $conf = print $conf "configurations:\n- name: reclaim\n  arguments:\n    protectionLimit: 1h\n" }}
 {{- end }}
-{{- if $custom.scheduler_user_fairshare_enable }}
+{{- if or $custom.scheduler_reclaim_enable $custom.scheduler_user_fairshare_enable }}
 {{- if $custom.scheduler_config_override }}
 {{- fail "custom.scheduler_user_fairshare_enable cannot be combined with custom.scheduler_config_override; turn it off, and in your configuration add the plugin fairshare before drf, with fairshare.tenants: users" }}
 {{- end }}

@@ -1,19 +1,9 @@
 {{/* What the policy and the webhook for interrupted pods have in common (docs/reference/job-commands.md#interrupted-pods). */}}
 
-{{/*
-"policy", "webhook" or "": what fails an interrupted pod that has exited with 0.
-
-Where the cluster cannot be seen, as in `helm template`, its version decides.
-*/}}
+{{/* "policy", "webhook" or "": what fails an interrupted pod that has exited with 0. */}}
 {{- define "vcsched.failsInterruptedBy" -}}
-{{- $custom := .Values.custom }}
-{{- if include "vcsched.isOn" (dict "value" $custom.admission_enable "otherwise" $custom.controller_enable) }}
-{{- $isAssumed := and (not (lookup "v1" "Namespace" "" "kube-system")) (semverCompare ">=1.36.0-0" .Capabilities.KubeVersion.Version) }}
-{{- if or $isAssumed (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy") -}}
-policy
-{{- else if $custom.controller_enable -}}
-webhook
-{{- end }}
+{{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
+{{- include "vcsched.mutatesBy" . }}
 {{- end }}
 {{- end }}
 

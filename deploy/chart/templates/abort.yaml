@@ -1,8 +1,8 @@
 {{- /*
-A grant lets a user update the status of a vcjob, because TorchX cancels that way (members.yaml). This policy refuses
+A team's member may update the status of a vcjob, because TorchX cancels that way (members.yaml). This policy refuses
 every other change by such a user. Whoever may also patch the status has that right from another role.
 */}}
-{{- if and .Values.custom.scheduler_enable .Values.user_access.grants }}
+{{- if .Values.custom.scheduler_enable }}
 {{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
 {{- $meta := include "vcsched.metadata" (dict "root" . "component" "abort" "cluster" true) }}
 apiVersion: admissionregistration.k8s.io/v1

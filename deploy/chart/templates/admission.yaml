@@ -6,9 +6,7 @@
 {{- $switches := $conf.compatibility | default dict }}
 {{- $ignoresLists := dig "ignoresAllowedNamespaces" (eq (toString $switches.profile) "reference") $switches }}
 {{- $files := (.Files.Get "files/admission/kustomization.yaml" | fromYaml).resources }}
-{{- if include "vcsched.checksUsers" . }}
-{{- $files = append $files "users/policy.yaml" }}
-{{- end }}
+{{- $files = without $files "teams" "users" }}{{/* these have templates of their own */}}
 {{- range $file := $files }}
 {{- $text := $.Files.Get (print "files/admission/" $file) | replace "in ['volcano']" (printf "in ['%s']" (join "', '" $names)) }}
 {{- $text = replace "volcano-system:vcsched-scheduler" (printf "%s:%s-scheduler" $.Release.Namespace $.Release.Name) $text }}

@@ -1,5 +1,5 @@
-{{- /* The rights of a team's members in their namespace. */}}
-{{- if and .Values.custom.scheduler_enable .Values.user_access.grants }}
+{{- /* The rights of a team's members in their namespace. `vcsched team add` binds the role, and so does a grant. */}}
+{{- if .Values.custom.scheduler_enable }}
 {{- /* Helm would fail halfway through an install. Without a cluster, as in `helm template`, lookup finds nothing. */}}
 {{- range .Values.user_access.grants }}
 {{- if and (ne .namespace $.Release.Namespace) (not (lookup "v1" "Namespace" "" .namespace)) (lookup "v1" "Namespace" "" "kube-system") }}
@@ -17,7 +17,8 @@ rules:
   - { apiGroups: [scheduling.volcano.sh], resources: [podgroups], verbs: [get, list, watch] }
   # submit, cancel, suspend and resume. Rights for the kinds of operators come with those.
   - { apiGroups: [batch, batch.volcano.sh], resources: [jobs], verbs: [get, list, watch, create, patch, delete] }
-  - { apiGroups: [""], resources: [services], verbs: [create] }
+  # The verb `create-headless` subjects the user to the policy below.
+  - { apiGroups: [""], resources: [services], verbs: [create, create-headless] }
   # Launchers such as TorchX read a job through its status.
   - { apiGroups: [batch, batch.volcano.sh], resources: [jobs/status], verbs: [get] }
   {{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
@@ -34,6 +35,30 @@ rules:
   - { apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list] }
   # shell
   - { apiGroups: [""], resources: [pods/exec], verbs: [get, create] }
+{{- $services := include "vcsched.metadata" (merge (dict "cluster" true "suffix" "-services") $user) }}
+---
+# Any other Service would open a port on all nodes, buy a load balancer, or take over an address.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+{{ $services }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [services] }
+  validations:
+    - expression: >-
+        (object.spec.?clusterIP.orValue('') == 'None' && size(object.spec.?externalIPs.orValue([])) == 0)
+        || !authorizer.requestResource.check('create-headless').allowed() || authorizer.requestResource.check('update').allowed()
+      message: "you may only create headless Services, which have clusterIP: None and no externalIPs"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+{{ $services }}
+spec:
+  policyName: {{ print $name "-services" | quote }}
+  validationActions: [Deny]
 {{- range .Values.user_access.grants }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,23 +1,17 @@
 {{- /*
-Sends the pods of labelled namespaces to this scheduler (docs/reference/routing.md). A mutating policy sets the name, or
-else the webhook of webhook.yaml. The validating policies refuse what would still get past a queue, so they are installed
-whatever custom.admission_enable says.
+Sends the pods of teams and routed namespaces to this scheduler (docs/reference/teams.md). A mutating policy sets the
+name, or else the webhook of webhook.yaml. The validating policies refuse what would still get past a queue, so they are
+installed whatever custom.admission_enable says.
 */}}
-{{- with $mechanism := include "vcsched.routesBy" . }}
-{{- if not $.Values.custom.scheduler_enable }}
-{{- fail "custom.pod_routing_enable needs custom.scheduler_enable" }}
-{{- end }}
-{{- if and (eq $mechanism "webhook") (not $.Values.custom.controller_enable) }}
-{{- fail "custom.pod_routing_enable needs custom.controller_enable or Kubernetes 1.36: before that, the controllers route pods with their webhook" }}
-{{- end }}
+{{- if include "vcsched.namespaceSets" . | fromYaml }}
 {{- $scheduler := include "vcsched.schedulerNames" $ | fromJsonArray | default (list "volcano") | first }}
 {{- $isOurs := include "vcsched.namesScheduler" $ }}
 {{- $this := dict "root" $ "component" "route" "cluster" true }}
 {{- range $pods := list "devices" "all" }}
 {{- $meta := include "vcsched.metadata" (merge (dict "suffix" (print "-" $pods)) $this) }}
-{{- $namespaces := include "vcsched.routedNamespaces" (dict "root" $ "values" (list $pods)) }}
+{{- $bound := dict "root" $ "policy" (print "route-" $pods) "sets" (include "vcsched.routedSets" (dict "pods" $pods) | fromJsonArray) }}
 {{- $selected := include "vcsched.isSelected" (dict "root" $ "pods" $pods) }}
-{{- if eq $mechanism "policy" }}
+{{- if eq (include "vcsched.routesBy" $) "policy" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
@@ -26,8 +20,6 @@ spec:
   failurePolicy: Fail
   reinvocationPolicy: IfNeeded # a webhook may add devices, or name another scheduler
   matchConstraints:
-    namespaceSelector:
-      {{- $namespaces | nindent 6 }}
     resourceRules:
       - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE] }
   matchConditions:
@@ -39,13 +31,11 @@ spec:
       jsonPatch:
         expression: >-
           variables.selected && !({{ $isOurs }})
-          ? [JSONPatch{op: 'add', path: '/spec/schedulerName', value: {{ toJson $scheduler }}}] : []
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: MutatingAdmissionPolicyBinding
-{{ $meta }}
-spec:
-  policyName: {{ print $.Release.Name "-route-" $pods | quote }}
+          ? (has(object.metadata.annotations) ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}])
+          + [JSONPatch{op: 'add', path: '/metadata/annotations/vcsched.io~1routed-from',
+          value: object.spec.?schedulerName.orValue('default-scheduler')},
+          JSONPatch{op: 'add', path: '/spec/schedulerName', value: {{ toJson $scheduler }}}] : []
+{{- include "vcsched.bindings" (merge (dict "mutates" true) $bound) }}
 {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -54,8 +44,6 @@ kind: ValidatingAdmissionPolicy
 spec:
   failurePolicy: Fail
   matchConstraints:
-    namespaceSelector:
-      {{- $namespaces | nindent 6 }}
     resourceRules:
       - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE] }
   matchConditions:
@@ -64,14 +52,15 @@ spec:
   validations:
     - expression: object.spec.?nodeName.orValue('') == ''
       message: >-
-        spec.nodeName is set, but the namespace has the label vcsched.io/route={{ $pods }}, so this pod must wait in a queue;
+        spec.nodeName is set, but in this namespace the pod must wait in a queue;
         choose the node with a nodeSelector for kubernetes.io/hostname
       reason: Forbidden
     - expression: {{ quote $isOurs }}
       message: >-
-        the namespace has the label vcsched.io/route={{ $pods }}, but this pod could not be routed, perhaps because
-        another webhook changed it; set spec.schedulerName to {{ $scheduler }}
+        in this namespace the pod must wait in a queue, but it could not be routed there;
+        set spec.schedulerName to {{ $scheduler }}
       reason: Forbidden
+{{- include "vcsched.bindings" $bound }}
 {{- end }}
 ---
 # A Binding does not show its pod, so the policy asks who binds. Schedulers may do that in all namespaces.
@@ -81,8 +70,6 @@ kind: ValidatingAdmissionPolicy
 spec:
   failurePolicy: Fail
   matchConstraints:
-    namespaceSelector:
-      {{- include "vcsched.routedNamespaces" (dict "root" $ "values" (list "devices" "all")) | nindent 6 }}
     resourceRules:
       - { apiGroups: [""], apiVersions: [v1], resources: [pods/binding, bindings], operations: [CREATE] }
   matchConditions:
@@ -90,8 +77,9 @@ spec:
       expression: request.userInfo.username != 'system:serviceaccount:{{ $.Release.Namespace }}:{{ $.Release.Name }}-scheduler'
   validations:
     - expression: authorizer.group('').resource('pods').subresource('binding').check('create').allowed()
-      message: the namespace has the label vcsched.io/route, so only the cluster's schedulers may bind its pods
+      message: in this namespace pods must wait in a queue, so only the cluster's schedulers may bind them
       reason: Forbidden
+{{- include "vcsched.bindings" (dict "root" $ "policy" "route-bindings" "sets" (include "vcsched.namespaceSets" $ | fromYaml | keys)) }}
 ---
 # A misspelt value would route nothing, and nobody would notice.
 apiVersion: admissionregistration.k8s.io/v1
@@ -112,13 +100,11 @@ spec:
         || (oldObject != null && oldObject.metadata.?labels[?'vcsched.io/route'].orValue('all') == variables.value)
       messageExpression: >-
         'label vcsched.io/route is "' + variables.value + '"; it must be devices or all'
-{{- range list "devices" "all" "bindings" "label" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
-{{ include "vcsched.metadata" (merge (dict "suffix" (print "-" .)) $this) }}
+{{ include "vcsched.metadata" (merge (dict "suffix" "-label") $this) }}
 spec:
-  policyName: {{ print $.Release.Name "-route-" . | quote }}
+  policyName: {{ print $.Release.Name "-route-label" | quote }}
   validationActions: [Deny]
-{{- end }}
 {{- end }}

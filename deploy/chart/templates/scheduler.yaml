@@ -63,6 +63,9 @@ data:
             {{- with $custom.scheduler_gangs_from }}
             - --gangs-from={{ join "," . }}
             {{- end }}
+            {{- with include "vcsched.grantedNamespaces" . | fromJsonArray }}
+            - {{ print "--team-namespaces=" (join "," .) | quote }}
+            {{- end }}
             {{- with $custom.scheduler_force_delete }}
             - --force-delete={{ . }}
             {{- end }}

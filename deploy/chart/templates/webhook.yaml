@@ -1,12 +1,13 @@
 {{- /*
 The webhook, served by the controllers. Its self-signed certificate is made at the first install and kept on
-upgrades; with custom.webhook_cert_manager, cert-manager issues it. Without custom.webhook_enable, it only routes pods
-(_routing.tpl) and fails interrupted ones (_interruptions.tpl).
+upgrades; with custom.webhook_cert_manager, cert-manager issues it. Without custom.webhook_enable, it only routes pods and
+names authors (_routing.tpl), and fails interrupted pods (_interruptions.tpl).
 
 A configuration with `failurePolicy: Fail` that is not yet in force is applied with `Ignore`, since no pod serves the webhook.
 A hook waits until one does, and a later hook replaces the configuration by the final one. That stays part of the release, so
 `helm uninstall` deletes it. Where the cluster cannot be seen, as in `helm template`, only the final one is rendered.
-Interrupted pods have a configuration of their own. It is never staged, because kubelets repeat the reports that it refuses.
+Teams and interrupted pods have configurations of their own. These are never staged, because that would let pods past
+their queues and Jobs complete with their work undone. Controllers and kubelets repeat the requests that are refused.
 */}}
 {{- if include "vcsched.servesWebhook" . }}
 {{- if not .Values.custom.controller_enable }}
@@ -56,14 +57,13 @@ spec:
 {{- $seesCluster := lookup "v1" "Namespace" "" "kube-system" }}
 {{- $isStaged := false }}
 {{- $objects := list }}
+{{- if .Values.custom.webhook_enable }}
 {{- range .Files.Get "files/admission/webhook/configurations.yaml" | splitList "\n---\n" }}
-{{- $object := fromYaml . }}
-{{- $webhooks := $.Values.custom.webhook_enable | ternary $object.webhooks list }}
-{{- if and (eq $object.kind "MutatingWebhookConfiguration") (eq (include "vcsched.routesBy" $) "webhook") }}
-{{- /* First, because only a pod of this scheduler gets the scheduling gate. */}}
-{{- $webhooks = concat (include "vcsched.routingWebhooks" $ | fromYamlArray) $webhooks }}
+{{- $objects = append $objects (fromYaml .) }}
 {{- end }}
-{{- if $webhooks }}{{ $objects = append $objects (set $object "webhooks" $webhooks) }}{{ end }}
+{{- end }}
+{{- if eq (include "vcsched.routesBy" .) "webhook" }}
+{{- $objects = append $objects (include "vcsched.teamWebhooks" . | fromYaml) }}
 {{- end }}
 {{- if eq (include "vcsched.failsInterruptedBy" .) "webhook" }}
 {{- $objects = append $objects (include "vcsched.interruptionsWebhook" . | fromYaml) }}
@@ -72,8 +72,10 @@ spec:
 {{- range $object := $objects }}
 {{- $ownName := $object.metadata.name }}
 {{- $metadata := dict "name" (print $.Release.Name (trimPrefix "vcsched" $object.metadata.name)) "labels" (include "vcsched.labels" $this | fromYaml) }}
+{{- /* AKS would otherwise edit each webhook's selector, and Helm's next upgrade would fail with a conflict. */}}
+{{- $_ := set $metadata "annotations" (dict "admissions.enforcer/disabled" "true") }}
 {{- if not $caBundle }}
-{{- $_ := set $metadata "annotations" (dict "cert-manager.io/inject-ca-from" (print $.Release.Namespace "/" $name)) }}
+{{- $_ := set $metadata.annotations "cert-manager.io/inject-ca-from" (print $.Release.Namespace "/" $name) }}
 {{- end }}
 {{- range $object.webhooks }}
 {{- $_ := mergeOverwrite .clientConfig.service (dict "namespace" $.Release.Namespace "name" $name) }}
@@ -81,7 +83,7 @@ spec:
 {{- end }}
 {{- $_ := set $object "metadata" $metadata }}
 {{- $live := (lookup $object.apiVersion $object.kind "" $metadata.name).webhooks | default list }}
-{{- if and $seesCluster (not (hasSuffix "-interruptions" $ownName)) (contains $fails (toJson $object)) (not (contains $fails (toJson $live))) }}
+{{- if and $seesCluster (eq $ownName "vcsched") (contains $fails (toJson $object)) (not (contains $fails (toJson $live))) }}
 {{- $isStaged = true }}
 {{- $hook := dict "helm.sh/hook" $events "helm.sh/hook-weight" "1" "meta.helm.sh/release-name" $.Release.Name "meta.helm.sh/release-namespace" $.Release.Namespace }}
 ---

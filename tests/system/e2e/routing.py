@@ -33,6 +33,20 @@ def pod(gpus=None, meta=None, **spec):
     return {"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": {"containers": containers, **spec}}
 
 
+def send(plane, method, path, body=None, user="", group=""):
+    """Return the status and the answer of a request by the administrator, or by `user`."""
+    kind = "merge-patch+json" if method == "PATCH" else "json"
+    headers = {"Authorization": f"Bearer {plane.token}", "Content-Type": f"application/{kind}"}
+    headers |= {name: text for name, text in (("Impersonate-User", user), ("Impersonate-Group", group)) if text}
+    request = urllib.request.Request(plane.url + path, json.dumps(body).encode(), headers, method=method)
+    try:
+        with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=plane.ca)) as reply:
+            return reply.status, json.load(reply)
+    except urllib.error.HTTPError as error:
+        with error:
+            return error.code, json.load(error)
+
+
 class Site:
     """A cluster with the release. The test starts the processes that the release's pods would run."""
 
@@ -41,9 +55,9 @@ class Site:
         reserved = reserve_ports(1)
         stack.callback(reserved[0].close)
         (self.webhook_port,) = ports_of(reserved)
-        self._trust = ssl.create_default_context(cafile=plane.ca)
         for name in ("devices", "all", "plain", SYSTEM):
             self.create("/api/v1/namespaces", {"metadata": {"name": name}})
+        self.create("/api/v1/namespaces", {"metadata": {"name": "team", "labels": {keys.TEAM: "team"}}})
         for name, value in LABELS.items():
             assert self.label(name, value) == 200
         self.kubectl("create", "clusterrolebinding", "users", "--clusterrole=cluster-admin", "--user=ada")
@@ -52,18 +66,8 @@ class Site:
     def kubectl(self, *arguments):
         return kubectl(self.plane.admin, *arguments).stdout
 
-    def send(self, method, path, body=None, user="", group=""):
-        """Return the status and the answer of a request by the administrator, or by `user`."""
-        kind = "merge-patch+json" if method == "PATCH" else "json"
-        headers = {"Authorization": f"Bearer {self.plane.token}", "Content-Type": f"application/{kind}"}
-        headers |= {name: text for name, text in (("Impersonate-User", user), ("Impersonate-Group", group)) if text}
-        request = urllib.request.Request(self.plane.url + path, json.dumps(body).encode(), headers, method=method)
-        try:
-            with urllib.request.urlopen(request, context=self._trust) as reply:
-                return reply.status, json.load(reply)
-        except urllib.error.HTTPError as error:
-            with error:
-                return error.code, json.load(error)
+    def send(self, *request):
+        return send(self.plane, *request)
 
     def create(self, path, body):
         code, answer = self.send("POST", path, body)
@@ -88,15 +92,11 @@ class Site:
         return subprocess.Popen(command, env={"HOME": str(self.plane.folder)}, stdout=subprocess.DEVNULL)
 
     def install(self):
-        with self.helm("install", "vcsched", CHART, "--set=custom.pod_routing_enable=true") as helm:
-            if self.has_webhook:
-                hook = f"/api/v1/namespaces/{SYSTEM}/pods/vcsched-await-webhook/status"
-                done = {"status": {"phase": "Succeeded"}}
-                wait(lambda: helm.poll() is not None or self.send("PATCH", hook, done)[0] == 200)
-        assert helm.returncode == 0
+        assert self.helm("install", "vcsched", CHART).wait() == 0
         wait_for_crds(self.plane.admin)
         self.start_controllers()
         wait(lambda: [self.outcome("all", each) for each in (pod(), pod(nodeName="n"))], [OURS, 403])
+        wait(lambda: self.outcome("team", pod(priorityClassName="system-node-critical")), 403)
         wait(lambda: self.send("POST", "/api/v1/namespaces?dryRun=All", labelled("x", "yes"))[0], 422)
 
     def start_controllers(self):

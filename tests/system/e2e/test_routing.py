@@ -1,4 +1,4 @@
-"""`custom.pod_routing_enable`, installed by Helm on an API server with mutating policies, and on one without."""
+"""Routing and the names of authors, installed by Helm on an API server with mutating policies, and on one without."""
 
 import base64
 import json
@@ -18,6 +18,7 @@ from tests.support.e2e.controllers import wait
 from tests.support.stub_server import serving
 from tests.system.e2e.routing import BEFORE_POLICIES, DEFAULT, GPU, OURS, Site, container, pod
 from vcsched.kube import keys
+from vcsched.kube.workloads.outline import mapping
 
 pytestmark = pytest.mark.controlplane
 
@@ -72,6 +73,11 @@ def test_the_label_decides_which_pods_are_routed_and_none_gets_past(site):
         "nodeName, no device": (DEFAULT, "devices", pod(nodeName="n")),
         "all": (OURS, "all", pod()),
         "all, nodeName": (403, "all", pod(nodeName="n")),
+        "team": (OURS, "team", pod()),
+        "team, nodeName": (403, "team", pod(nodeName="n")),
+        "team, system class": (403, "team", pod(priorityClassName="system-cluster-critical")),
+        "team, DaemonSet": (DEFAULT, "team", pod(None, {"ownerReferences": [DAEMON_SET]}), DAEMON_SETS),
+        "team, DaemonSet with a GPU": (403, "team", pod(1, {"ownerReferences": [DAEMON_SET]}), DAEMON_SETS),
         "no label": (DEFAULT, "plain", pod(1, nodeName="n")),
         "system": (DEFAULT, "kube-system", pod(1, nodeName="n")),
         "our namespace": (DEFAULT, SYSTEM, pod(1)),
@@ -86,6 +92,84 @@ def test_the_label_decides_which_pods_are_routed_and_none_gets_past(site):
 
     assert found == {case: expected for case, (expected, *_) in table.items()}
     assert bool(site.kubectl("get", "mutatingwebhookconfigurations", "-o", "name")) == site.has_webhook
+
+
+def test_a_routed_pod_says_for_which_scheduler_it_was_written(site):
+    def origin(made):
+        _, answer = site.send("POST", "/api/v1/namespaces/team/pods?dryRun=All", made)
+        return answer["metadata"]["annotations"].get(keys.ROUTED_FROM)
+
+    pods = pod(), pod(meta={"annotations": {"a": "b"}}, schedulerName="other"), pod(schedulerName=OURS)
+    assert list(map(origin, pods)) == [DEFAULT, "other", None]
+
+
+def workloads(**meta):
+    """Return for each way to run pods: the path to post to, the object, and the path of its author's name."""
+    labels = {"app": "a"} | meta.pop("labels", {})
+    waiting = pod(containers=[container()], nodeSelector={"no": "node"})  # without requests, it delays no other test
+    template = {"metadata": meta | {"labels": labels}, "spec": waiting["spec"]}
+    job = {"template": template | {"spec": waiting["spec"] | {"restartPolicy": "Never"}}}
+    replicated = {"selector": {"matchLabels": {"app": "a"}}, "template": template}
+    named, own = {"metadata": {"name": "w"}}, {"metadata": {"name": "w", "labels": labels, **meta}}
+    vcjob = {"apiVersion": "batch.volcano.sh/v1alpha1", "kind": "Job", "spec": {"tasks": [{"replicas": 1, **job}]}}
+    cron = {"schedule": "@daily", "jobTemplate": {"spec": job}}
+    return [
+        ("/api/v1/namespaces/{}/pods", waiting | own, ""),
+        ("/apis/batch/v1/namespaces/{}/jobs", named | {"spec": job}, "spec.template."),
+        ("/apis/apps/v1/namespaces/{}/deployments", named | {"spec": replicated}, "spec.template."),
+        ("/apis/batch/v1/namespaces/{}/cronjobs", named | {"spec": cron}, "spec.jobTemplate.spec.template."),
+        ("/apis/batch.volcano.sh/v1alpha1/namespaces/{}/jobs", vcjob | own, ""),
+        ("/apis/scheduling.volcano.sh/v1beta1/namespaces/{}/podgroups", VOLCANO | {"kind": "PodGroup"} | own, ""),
+    ]
+
+
+def author(answer, place):
+    return mapping(answer, f"{place}metadata.annotations").get(keys.USER)
+
+
+@pytest.mark.parametrize(
+    ("namespace", "meta", "expected"),
+    [
+        ("team", {}, "ada"),
+        ("team", {"annotations": {keys.USER: "", "other": "kept"}}, "ada"),
+        ("team", {"annotations": {keys.HUB_USER: "ada"}}, "ada"),
+        ("team", {"annotations": {keys.USER: "bo"}}, "bo"),  # ada administers this cluster
+        ("team", {"labels": {keys.USER: "bo"}}, None),
+        ("devices", {}, "ada"),
+        ("plain", {}, None),
+    ],
+)
+def test_a_workload_that_names_nobody_gets_its_author(site, namespace, meta, expected):
+    for path, obj, place in workloads(**meta):
+        code, answer = site.send("POST", f"{path.format(namespace)}?dryRun=All", obj, "ada")
+
+        assert (code, author(answer, place)) == (201, expected), answer
+        assert meta.get("annotations", {}).keys() <= mapping(answer, f"{place}metadata.annotations").keys()
+
+
+def test_an_update_cannot_remove_the_author(site):
+    for pattern, obj, place in workloads():
+        path = pattern.format("team")
+        assert site.send("POST", path, obj, "ada")[0] == 201
+        for value in None, "":
+            patch = {"annotations": {keys.USER: value}}
+            for name in reversed(f"{place}metadata".split(".")):
+                patch = {name: patch}
+
+            assert author(site.send("PATCH", f"{path}/w", patch)[1], place) == "ada", path
+        site.send("DELETE", f"{path}/w?propagationPolicy=Background", {})
+
+
+def test_controllers_and_jupyterhub_are_not_authors(site):
+    site.kubectl(
+        "-n", "team", "create", "rolebinding", "hub", "--clusterrole=cluster-admin", "--serviceaccount=team:hub"
+    )
+    path, hub = "/api/v1/namespaces/team/pods?dryRun=All", "system:serviceaccount:team:hub"
+    server = pod(meta={"annotations": {keys.HUB_USER: "cy"}})
+    wait(lambda: site.send("POST", path, server, hub)[0], 201)
+
+    requests = (server, hub), (pod(), hub), (pod(), "system:serviceaccount:kube-system:job-controller")
+    assert [author(site.send("POST", path, *each)[1], "") for each in requests] == [None, hub, None]
 
 
 def test_a_user_with_all_rights_in_a_routed_namespace_cannot_bind_a_pod(site):
@@ -182,9 +266,12 @@ def test_a_routed_pod_counts_for_its_queue_waits_while_vcsched_is_down_and_is_fr
         scheduler.kill()
         site.controllers.kill()
         assert site.outcome("speech", pod(1)) == (500 if site.has_webhook else OURS)
-        assert site.outcome("speech", pod(1, nodeName="n", schedulerName=OURS)) == 403
-        create("named", 1, schedulerName=OURS)
-        create("web")
+        assert (
+            site.outcome("speech", pod(1, {"annotations": {keys.USER: "ada"}}, nodeName="n", schedulerName=OURS)) == 403
+        )
+        signed = {"annotations": {keys.USER: "ada"}}
+        site.create("/api/v1/namespaces/speech/pods", pod(1, signed | {"name": "named"}, schedulerName=OURS))
+        site.create("/api/v1/namespaces/speech/pods", pod(None, signed | {"name": "web"}))
         wait(lambda: site.placed("speech"), {"agent": DEFAULT, "small": OURS, "web": DEFAULT})
 
         site.uninstall()

@@ -70,8 +70,9 @@ def spec_changes(pod: Obj, groups: Iterable[ResourceGroup], scheduler_names: Col
             patch["nodeSelector"] = (spec.get("nodeSelector") or {}) | group.labels
         if group.pod_affinity and not spec.get("affinity"):
             patch["affinity"] = group.pod_affinity
-        if group.tolerations:
-            patch["tolerations"] = [*(spec.get("tolerations") or ()), *group.tolerations]
+        tolerations = spec.get("tolerations") or []  # the webhook is called again if another one changes the pod
+        if missing := [each for each in group.tolerations if each not in tolerations]:
+            patch["tolerations"] = [*tolerations, *missing]
         if group.scheduler_name:
             patch["schedulerName"] = group.scheduler_name
     gate, gates = {"name": keys.QUEUE_ALLOCATION_GATE}, spec.get("schedulingGates") or []

@@ -12,6 +12,7 @@ import aiohttp
 import kopf
 from yarl import URL
 
+from vcsched.controllers.admission import authors
 from vcsched.controllers.objects import at
 from vcsched.controllers.settings import WebhookSettings
 from vcsched.kube.http.login import Login
@@ -69,11 +70,15 @@ class StatelessWebhookServer(kopf.WebhookServer):
 
     kopf keeps a record for each uid that it reviews in an update or a deletion, until a watch shows that the object is
     gone. Nothing is watched here, so the records would pile up. Objects without a uid share one record.
+
+    It also answers at `/authors`, without kopf.
     """
 
     @override
     async def __call__(self, fn: kopf.WebhookFn) -> AsyncIterator[kopf.WebhookClientConfig]:
         async def review(request: Any, **options: Any) -> Any:
+            if options.get("webhook") == "authors":
+                return authors.review(request)
             for version in ("object", "oldObject"):
                 (at(request, "request", version, "metadata") or {}).pop("uid", None)
             return await fn(request, **options)

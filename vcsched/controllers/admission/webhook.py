@@ -17,6 +17,7 @@ from vcsched.controllers.objects import Obj, annotations_of, at, is_deleting, is
 from vcsched.controllers.settings import Settings, WebhookSettings
 from vcsched.controllers.store import Index
 from vcsched.kube.objects.kinds import Resource
+from vcsched.kube.workloads.admission import routing
 
 log = logging.getLogger(__name__)
 
@@ -174,8 +175,7 @@ def register_pod_rules(registry: kopf.OperatorRegistry, scheduler_names: tuple[s
 
         The match conditions in the chart's webhook configuration decide for which pods this handler is called.
         """
-        is_ours = at(pod, "spec", "schedulerName") in scheduler_names
-        return {} if is_ours else {"spec": {"schedulerName": scheduler_names[0]}}
+        return routing(pod, scheduler_names)
 
     selector = kinds.POD.group, kinds.POD.version, kinds.POD.plural
     kopf.on.mutate(*selector, id="pods/route", registry=registry)(_mutating(route))

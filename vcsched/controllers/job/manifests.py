@@ -33,7 +33,7 @@ def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
     annotations = {name: text for name, text in annotations_of(job.obj).items() if name not in _NOT_INHERITED}
     annotations |= min_runtime.inherited(job.obj) | _gpu_nodes(job) | _stages(job)
     for task in job.spec.tasks:  # fairshare orders the job before it has pods
-        annotations = picked(labels_of(task.template) | annotations_of(task.template), [keys.USER]) | annotations
+        annotations |= without_empty(picked(labels_of(task.template) | annotations_of(task.template), [keys.USER]))
     meta = owned_meta(kinds.JOB, job.obj, group_name(job)) | {"labels": labels_of(job.obj), "annotations": annotations}
     spec = {
         "minTaskMember": {task.name: task.min_available for task in job.spec.tasks},

@@ -1,0 +1,215 @@
+# Generated from the chart by `make docs`. See docs/reference/teams.md.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: vcsched-authors
+  labels: {app.kubernetes.io/name: vcsched, app.kubernetes.io/component: authors}
+spec:
+  failurePolicy: Fail
+  reinvocationPolicy: Never
+  matchConstraints:
+    resourceRules:
+    - apiGroups: ['']
+      apiVersions: ['*']
+      operations: [CREATE, UPDATE]
+      resources: [pods, replicationcontrollers]
+    - apiGroups: [apps]
+      apiVersions: ['*']
+      operations: [CREATE, UPDATE]
+      resources: [daemonsets, deployments, replicasets, statefulsets]
+    - apiGroups: [batch, argoproj.io, batch.volcano.sh, flow.volcano.sh, jobset.x-k8s.io, kubeflow.org, leaderworkerset.x-k8s.io,
+        ray.io, scheduler.grove.io, scheduling.k8s.io, scheduling.volcano.sh, scheduling.x-k8s.io, serving.knative.dev, sparkoperator.k8s.io,
+        tekton.dev, trainer.kubeflow.org, workspace.devfile.io]
+      apiVersions: ['*']
+      operations: [CREATE, UPDATE]
+      resources: ['*']
+      scope: Namespaced
+  matchConditions:
+  - {name: lacks-its-author, expression: "[(request.kind.kind == 'Pod' || !(request.kind.group in ['', 'apps', 'batch']) ?\
+      \ dyn(object).?metadata : request.kind.kind == 'CronJob' ? dyn(object).?spec.?jobTemplate.?spec.?template.?metadata\
+      \ : dyn(object).?spec.?template.?metadata).orValue({})].map(m, [m.?annotations[?'vcsched.io/user'].orValue(''), m.?labels[?'vcsched.io/user'].orValue('')].filter(name,\
+      \ name != '') )[0][?0].orValue('') == '' && (request.operation == 'UPDATE' ? [(request.kind.kind == 'Pod' || !(request.kind.group\
+      \ in ['', 'apps', 'batch']) ? dyn(oldObject).?metadata : request.kind.kind == 'CronJob' ? dyn(oldObject).?spec.?jobTemplate.?spec.?template.?metadata\
+      \ : dyn(oldObject).?spec.?template.?metadata).orValue({})].map(m, [m.?annotations[?'vcsched.io/user'].orValue(''), m.?labels[?'vcsched.io/user'].orValue('')].filter(name,\
+      \ name != '') )[0][?0].orValue('') != '' : !(request.userInfo.username.startsWith('system:serviceaccount:') && request.kind.kind\
+      \ == 'Pod' && 'hub.jupyter.org/username' in object.metadata.?annotations.orValue({}))) && !(request.userInfo.username.startsWith('system:')\
+      \ && (\n  authorizer.group(request.resource.group).resource(request.resource.resource).check('create').allowed()\n \
+      \ || object.metadata.?ownerReferences.orValue([]).filter(r, r.?controller.orValue(false)).exists(r,\n    r.uid in request.userInfo.?extra[?'authentication.kubernetes.io/pod-uid'].orValue([])\n\
+      \    || authorizer.group(r.apiVersion.contains('/') ? r.apiVersion.split('/')[0] : '').resource(r.kind.lowerAscii()\
+      \ + 's')\n         .subresource('status').namespace(request.namespace).check('update').allowed())))"}
+  variables:
+  - {name: path, expression: 'request.kind.kind == ''Pod'' || !(request.kind.group in ['''', ''apps'', ''batch'']) ? ''/metadata/annotations''
+      : request.kind.kind == ''CronJob'' ? ''/spec/jobTemplate/spec/template/metadata/annotations'' : ''/spec/template/metadata/annotations'''}
+  - {name: author, expression: 'request.operation == ''CREATE'' ? request.userInfo.username : [(request.kind.kind == ''Pod''
+      || !(request.kind.group in ['''', ''apps'', ''batch'']) ? dyn(oldObject).?metadata : request.kind.kind == ''CronJob''
+      ? dyn(oldObject).?spec.?jobTemplate.?spec.?template.?metadata : dyn(oldObject).?spec.?template.?metadata).orValue({})].map(m,
+      [m.?annotations[?''vcsched.io/user''].orValue(''''), m.?labels[?''vcsched.io/user''].orValue('''')].filter(name, name
+      != '''') )[0][?0].orValue('''')'}
+  mutations:
+  - patchType: JSONPatch
+    jsonPatch: {expression: '(has((request.kind.kind == ''Pod'' || !(request.kind.group in ['''', ''apps'', ''batch'']) ?
+        dyn(object).?metadata : request.kind.kind == ''CronJob'' ? dyn(object).?spec.?jobTemplate.?spec.?template.?metadata
+        : dyn(object).?spec.?template.?metadata).orValue({}).annotations) ? [] : [JSONPatch{op: ''add'', path: variables.path,
+        value: {}}]) + [JSONPatch{op: ''add'', path: variables.path + ''/vcsched.io~1user'', value: variables.author}]'}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: vcsched-route-devices
+  labels: {app.kubernetes.io/name: vcsched, app.kubernetes.io/component: route}
+spec:
+  failurePolicy: Fail
+  reinvocationPolicy: IfNeeded
+  matchConstraints:
+    resourceRules:
+    - apiGroups: ['']
+      apiVersions: [v1]
+      resources: [pods]
+      operations: [CREATE]
+  matchConditions:
+  - {name: not-of-a-daemonset, expression: "!(request.userInfo.username in ['system:serviceaccount:kube-system:daemon-set-controller',\
+      \ 'system:kube-controller-manager']\n  && object.metadata.?ownerReferences.orValue([]).exists(r, r.apiVersion == 'apps/v1'\
+      \ && r.kind == 'DaemonSet'))"}
+  - {name: not-a-static-pod, expression: "!('system:nodes' in request.userInfo.?groups.orValue([])\n  && 'kubernetes.io/config.mirror'\
+      \ in object.metadata.?annotations.orValue({}))"}
+  variables:
+  - {name: selected, expression: "size(object.spec.?resourceClaims.orValue([])) > 0 || (object.spec.?containers.orValue([])\
+      \ + object.spec.?initContainers.orValue([])).exists(c,\n  [dyn(c).?resources.?requests.orValue({}), dyn(c).?resources.?limits.orValue({})].exists(amounts,\n\
+      \    amounts.exists(name, name.contains('/') && string(amounts[name]) != '0')))\n|| [\"grove.io/podclique\",\"jobset.sigs.k8s.io/replicatedjob-name\"\
+      ,\"kueue.x-k8s.io/pod-group-name\",\"leaderworkerset.sigs.k8s.io/worker-index\",\"pod-group.scheduling.sigs.k8s.io\"\
+      ,\"ray.io/group\",\"scheduling.x-k8s.io/pod-group\",\"spark-role\",\"training.kubeflow.org/job-role\",\"training.kubeflow.org/replica-type\"\
+      ].exists(label, label in object.metadata.?labels.orValue({})) || 'scheduling.k8s.io/group-name' in object.metadata.?annotations.orValue({})\
+      \ || has(dyn(object.spec).schedulingGroup) || has(dyn(object.spec).workloadRef)"}
+  mutations:
+  - patchType: JSONPatch
+    jsonPatch: {expression: 'variables.selected && !(object.spec.?schedulerName.orValue('''') in ["volcano"]) ? (has(object.metadata.annotations)
+        ? [] : [JSONPatch{op: ''add'', path: ''/metadata/annotations'', value: {}}]) + [JSONPatch{op: ''add'', path: ''/metadata/annotations/vcsched.io~1routed-from'',
+        value: object.spec.?schedulerName.orValue(''default-scheduler'')}, JSONPatch{op: ''add'', path: ''/spec/schedulerName'',
+        value: "volcano"}] : []'}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: vcsched-route-all
+  labels: {app.kubernetes.io/name: vcsched, app.kubernetes.io/component: route}
+spec:
+  failurePolicy: Fail
+  reinvocationPolicy: IfNeeded
+  matchConstraints:
+    resourceRules:
+    - apiGroups: ['']
+      apiVersions: [v1]
+      resources: [pods]
+      operations: [CREATE]
+  matchConditions:
+  - {name: not-of-a-daemonset, expression: "!(request.userInfo.username in ['system:serviceaccount:kube-system:daemon-set-controller',\
+      \ 'system:kube-controller-manager']\n  && object.metadata.?ownerReferences.orValue([]).exists(r, r.apiVersion == 'apps/v1'\
+      \ && r.kind == 'DaemonSet'))"}
+  - {name: not-a-static-pod, expression: "!('system:nodes' in request.userInfo.?groups.orValue([])\n  && 'kubernetes.io/config.mirror'\
+      \ in object.metadata.?annotations.orValue({}))"}
+  variables:
+  - {name: selected, expression: 'true'}
+  mutations:
+  - patchType: JSONPatch
+    jsonPatch: {expression: 'variables.selected && !(object.spec.?schedulerName.orValue('''') in ["volcano"]) ? (has(object.metadata.annotations)
+        ? [] : [JSONPatch{op: ''add'', path: ''/metadata/annotations'', value: {}}]) + [JSONPatch{op: ''add'', path: ''/metadata/annotations/vcsched.io~1routed-from'',
+        value: object.spec.?schedulerName.orValue(''default-scheduler'')}, JSONPatch{op: ''add'', path: ''/spec/schedulerName'',
+        value: "volcano"}] : []'}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-authors.all
+  labels: {app.kubernetes.io/name: vcsched, app.kubernetes.io/component: route}
+spec:
+  policyName: vcsched-authors
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+      - key: vcsched.io/route
+        operator: In
+        values: [all]
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values: [kube-system, kube-public, kube-node-lease, volcano-system]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-authors.devices
+  labels: {app.kubernetes.io/name: vcsched, app.kubernetes.io/component: route}
+spec:
+  policyName: vcsched-authors
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+      - key: vcsched.io/route
+        operator: In
+        values: [devices]
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values: [kube-system, kube-public, kube-node-lease, volcano-system]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-authors.teams
+  labels: {app.kubernetes.io/name: vcsched, app.kubernetes.io/component: route}
+spec:
+  policyName: vcsched-authors
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+      - {key: vcsched.io/team, operator: Exists}
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values: [kube-system, kube-public, kube-node-lease, volcano-system]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-route-devices.devices
+  labels: {app.kubernetes.io/name: vcsched, app.kubernetes.io/component: route}
+spec:
+  policyName: vcsched-route-devices
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+      - key: vcsched.io/route
+        operator: In
+        values: [devices]
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values: [kube-system, kube-public, kube-node-lease, volcano-system]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-route-all.all
+  labels: {app.kubernetes.io/name: vcsched, app.kubernetes.io/component: route}
+spec:
+  policyName: vcsched-route-all
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+      - key: vcsched.io/route
+        operator: In
+        values: [all]
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values: [kube-system, kube-public, kube-node-lease, volcano-system]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-route-all.teams
+  labels: {app.kubernetes.io/name: vcsched, app.kubernetes.io/component: route}
+spec:
+  policyName: vcsched-route-all
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+      - {key: vcsched.io/team, operator: Exists}
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values: [kube-system, kube-public, kube-node-lease, volcano-system]

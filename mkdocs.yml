@@ -69,7 +69,7 @@ nav:
   - Detailed rules:
       - Gangs and workloads: docs/reference/gangs.md
       - Queues and GPU types: docs/reference/queues.md
-      - Pods outside queues: docs/reference/routing.md
+      - Teams: docs/reference/teams.md
       - Admission: docs/reference/admission.md
       - Reservation: docs/reference/reservation.md
       - Plans of reservations: docs/reference/reservation-plans.md

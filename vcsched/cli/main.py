@@ -32,6 +32,7 @@ _COMMANDS = {
     "nodes": "Show free and used resources by GPU type and domain.",
     "maintenance": "Announce that nodes go down at a time, or list or clear that.",
     "evictions": "Pause or resume all evictions and force deletions.",
+    "team": "Add, list and remove teams, each with its namespace, queue and members.",
     "queue": "Create, change, open, close and delete queues.",
     "explain": "Explain why a job, a pod or a queue is pending.",
     "ui": "Serve the web page of a cluster's scheduler.",
@@ -87,7 +88,7 @@ class Commands(click.Group):
         at = 0
         while at < len(args) and args[at].partition("=")[0] in _ANYWHERE:
             at += 1 if "=" in args[at] or args[at] in ("-A", "--all-namespaces") else 2
-        after = at + (2 if args[at : at + 1] == ["queue"] else 1)
+        after = at + (2 if args[at : at + 1] in (["queue"], ["team"]) else 1)
         return super().parse_args(ctx, args[at:after] + args[:at] + args[after:] if at < len(args) else args)
 
     @override

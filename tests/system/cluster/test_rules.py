@@ -82,7 +82,7 @@ def prometheus(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def user(empty_cluster, prometheus, tmp_path_factory):
-    values = f"--set=custom.pod_routing_enable=true,custom.history_prometheus_url={prometheus}"
+    values = f"--set=custom.history_prometheus_url={prometheus}"
     with granted(tmp_path_factory.mktemp("user") / "kubeconfig", values, gpus=4) as made:
         kubectl("exec", "deployment/vcsched-history", "--", "python", "-c", BACKDATE, namespace=SYSTEM)
         yield made

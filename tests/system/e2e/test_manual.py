@@ -27,15 +27,16 @@ def shell(tmp_path_factory):
 def test_these_are_all_pages_that_need_a_control_plane():
     pages = {page.stem for page in PAGES if any(block.needs == "control plane" for block in blocks_of(page))}
 
-    assert pages == {"README", "install", "upgrade", "replace-volcano", "rules"}
+    assert pages == {"README", "install", "upgrade", "replace-volcano", "rules", "share-a-cluster"}
 
 
 def test_install_upgrade_and_uninstall_and_then_replace_volcano(shell):
     shell.play(README, "control plane")
-    shell.run("kubectl create namespace speech")
     for block in [block for block in blocks_of(TASKS / "rules.md") if block.needs == "control plane"]:
         for command in block.commands:
             shell.run(command.replace(" --wait", " --no-hooks"))
+    shell.run("helm uninstall vcsched -n volcano-system")
+    shell.play(TASKS / "share-a-cluster.md", "control plane")
     shell.run("helm uninstall vcsched -n volcano-system")
 
     # Helm and kustomize are alternatives, so each gets the cluster without the other's objects.

@@ -9,11 +9,12 @@ from vcsched.cli.client.asking import OUTPUT, WrongUseError, ask, asks, show
 from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.client.options import CLUSTER, checked_name, together
 from vcsched.cli.client.polling import poll
-from vcsched.cli.queue import checks, settings
+from vcsched.cli.queue import checks, settings, stranding
 from vcsched.cli.workloads.finding import COMMAND, send_command
 from vcsched.cli.workloads.targets import kind_of
 from vcsched.conf.duration import duration_s
 from vcsched.kube.keys import PROTECTION_LIMIT
+from vcsched.kube.merge_patch import merge_patch
 from vcsched.kube.objects import KINDS, Queue
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at, items
@@ -116,7 +117,7 @@ _FIELDS = together(
     settings.OPTIONS,
     click.option("--dry-run", is_flag=True, help="Have the API server check it, and change nothing."),
     click.option(
-        "--force", is_flag=True, help="Accept what has no effect yet, such as a resource that no node offers."
+        "--force", is_flag=True, help="Accept a resource that no node offers yet, or that jobs lose their queue."
     ),
     asks,
 )
@@ -158,6 +159,10 @@ def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: An
             "metadata": settings.with_settings(metadata, given, existing),
             "spec": _covering_guarantee(spec, deserved),
         }
+        if spec.keys() & {"allowedNamespaces", "parent"}:
+            access = stranding.present_access(cluster)
+            after = access.changed(merge_patch(existing, patch), {})
+            stranding.check(access, after, fields["daemon"], fields["token"], force=fields["force"])
         made = cluster.request("PATCH", QUEUE.path(name=name), patch, {"dryRun": "All"} if dry_run else {})
         checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
         checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])

@@ -1,0 +1,131 @@
+"""`team add`, `list` and `remove`, and the jobs that a change would strand, beside a running scheduler."""
+
+import json
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from tests.support.e2e.controllers import wait
+from tests.support.e2e.installation import as_installed
+from vcsched.cli.main import main
+from vcsched.kube import keys
+from vcsched.simulator.cluster import ApiServer
+from vcsched.simulator.world import World
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def run(tmp_path_factory):
+    """A cluster in which the namespaces `lab` and `guests` each have a waiting job in the open queue `shared`."""
+    world = World()
+    world.nodes(2, cpu=8)
+    world.queue("shared")
+    for name in "lab", "guests":
+        world.namespace(name)
+        world.gang(f"of-{name}", cpu=100, queue="shared", namespace=name)
+    with ApiServer(world.objects()) as server:
+        kubeconfig = server.write_kubeconfig(tmp_path_factory.mktemp("teams") / "kubeconfig")
+        with as_installed(kubeconfig) as daemon:
+
+            def invoke(line):
+                return CliRunner(env={"VCSCHED_DAEMON": daemon.healthz}).invoke(
+                    main, line, env={"KUBECONFIG": str(kubeconfig)}
+                )
+
+            wait(lambda: invoke("jobs -A").stdout.count("of-"), 2)
+            yield invoke
+
+
+def teams(run):
+    return {each.pop("name"): each for each in json.loads(run("team list -o json").stdout)["teams"]}
+
+
+def members(run, name):
+    return [each["name"] for each in teams(run)[name]["members"]]
+
+
+def job(run, namespace):
+    return next(iter(json.loads(run(f"jobs -n {namespace} -o json").stdout)["jobs"]), {})
+
+
+def test_a_new_team_runs_a_job_in_its_queue_which_outlives_the_team(run):
+    assert run("team add vision --group vision-team --weight 2").exit_code == 0
+    assert run("submit -n vision --image busybox --cpu 1 -- sleep 60").exit_code == 0
+    wait(lambda: [job(run, "vision").get(key) for key in ("queue", "state")], ["vision", "Running"])
+    assert teams(run)["vision"] == {
+        "queue": "vision",
+        "weight": 2,
+        "podSecurity": "baseline",
+        "members": [{"kind": "Group", "name": "vision-team"}],
+        "hasGrant": False,
+    }
+
+    assert run("team remove vision --dry-run").exit_code == 0
+    assert "vision" in teams(run)
+    assert run("team remove vision").exit_code == 0
+
+    assert "vision" not in teams(run)
+    assert [job(run, "vision")[key] for key in ("queue", "state")] == ["vision", "Running"]
+    assert run("team remove vision").exit_code == 1
+
+
+def test_a_repetition_changes_only_what_it_names(run):
+    run("team add speech --group a --weight 3 --pod-security restricted")
+    run("queue set speech --protection-limit 5h")
+    before = teams(run)["speech"]
+
+    assert {line.split()[-1] for line in run("team add speech --group a").stdout.splitlines()} == {"unchanged"}
+    assert teams(run)["speech"] == before
+
+    made = yaml.safe_load(run("team add speech --user ada@example.com -o yaml").stdout)["items"]
+    assert (members(run, "speech"), teams(run)["speech"]["weight"]) == (["a", "ada@example.com"], 3)
+    assert made[1]["metadata"]["annotations"][keys.PROTECTION_LIMIT] == "5h"
+
+    assert [run(f"team remove speech --group {name}").exit_code for name in ("typo", "a")] == [1, 0]
+    assert members(run, "speech") == ["ada@example.com"]
+
+
+def test_a_dry_run_prints_the_objects_of_the_real_run_and_writes_nothing(run):
+    printed = run("team add audio --group g --dry-run -o yaml").stdout
+    assert "audio" not in teams(run)
+
+    assert run("team add audio --group g -o yaml").stdout == printed
+    kinds = [each["kind"] for each in yaml.safe_load(printed)["items"]]
+    assert kinds == ["Namespace", "Queue", "ResourceQuota", "RoleBinding"]
+
+
+def test_it_says_that_reclaim_is_off(run):
+    assert "custom.scheduler_reclaim_enable=true" in run("team add text --dry-run").stderr
+
+
+@pytest.mark.parametrize("words", ["Vision", "a.b", "a --queue root", "a --queue A/b", "a --group ''", "a --weight 0"])
+def test_bad_input_is_refused(run, words):
+    assert run(f"team add {words}").exit_code == 2
+
+
+@pytest.mark.parametrize(
+    ("line", "stranded"),
+    [
+        ("team add lab --pod-security baseline", ["lab/of-lab"]),
+        ("team add lab --pod-security baseline --queue shared", ["guests/of-guests"]),
+        ("queue set shared --allowed-namespaces lab", ["guests/of-guests"]),
+        ("queue set shared --allowed-namespaces lab,guests", []),
+        ("queue set shared --parent closed", ["guests/of-guests", "lab/of-lab"]),
+    ],
+)
+def test_a_change_names_the_jobs_that_would_lose_their_queue_and_needs_force(run, line, stranded):
+    run("queue create closed --allowed-namespaces default")
+
+    plain, forced = run(f"{line} --dry-run"), run(f"{line} --dry-run --force")
+
+    assert (plain.exit_code, forced.exit_code) == (int(bool(stranded)), 0)
+    for done in plain, forced:
+        assert [name for name in ("guests/of-guests", "lab/of-lab") if name in done.stderr] == stranded
+
+
+def test_a_namespace_with_pods_gets_no_pod_security_level_unasked(run):
+    done = run("team add lab --force")
+
+    assert (done.exit_code, "--pod-security" in done.stderr, "lab" in teams(run)) == (1, True, False)

@@ -1,0 +1,5 @@
+"""`vcsched team`: add, list and remove teams."""
+
+from vcsched.cli.team.command import team
+
+__all__ = ["team"]

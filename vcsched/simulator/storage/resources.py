@@ -63,6 +63,7 @@ AGE = "metadata.creationTimestamp"
 PODS_OTHERS = (("binding", "Binding"), ("eviction", "Eviction"))
 SCALE = (("scale", "Scale"),)
 ALL = ("all",)
+_ADMISSION = "admissionregistration.k8s.io"
 _RBAC = "rbac.authorization.k8s.io"
 
 _BUILT_IN: tuple[Resource, ...] = (
@@ -79,6 +80,8 @@ _BUILT_IN: tuple[Resource, ...] = (
     Resource("", "v1", "Secret", "secrets"),
     Resource("", "v1", "ServiceAccount", "serviceaccounts", short=("sa",)),
     Resource("", "v1", "Service", "services", short=("svc",), status=True, categories=ALL),
+    Resource(_ADMISSION, "v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies", False),  # not enforced
+    Resource(_ADMISSION, "v1", "ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings", False),
     Resource("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "customresourcedefinitions", False,
              short=("crd", "crds"), status=True),
     Resource("apps", "v1", "DaemonSet", "daemonsets", short=("ds",), status=True, categories=ALL),

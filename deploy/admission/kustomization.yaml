@@ -3,9 +3,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - commands.yaml
   - hypernodes.yaml
   - jobs.yaml
   - pods.yaml
   - queues.yaml
-  - request-pods.yaml

@@ -27,3 +27,7 @@ patches:
       - { op: add, path: /spec/template/spec/containers/0/ports/-, value: { name: webhook, containerPort: 8443 } }
       - { op: add, path: /spec/template/spec/containers/0/volumeMounts/-, value: { name: tls, mountPath: /tls } }
       - { op: add, path: /spec/template/spec/volumes/-, value: { name: tls, secret: { secretName: vcsched-webhook } } }
+  # From anywhere: the API server's address is not known.
+  - target: { kind: NetworkPolicy, name: vcsched-controllers }
+    patch: |
+      - { op: add, path: /spec/ingress/0, value: { ports: [{ port: 8443 }] } }

@@ -7,7 +7,7 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     namespaceSelector: # its role allows no pods elsewhere, so those need no evaluation
-      matchLabels: { kubernetes.io/metadata.name: volcano-system }
+      matchLabels: { kubernetes.io/metadata.name: 'volcano-system' }
     resourceRules:
       - apiGroups: [""]
         apiVersions: [v1]

@@ -39,6 +39,11 @@ spec:
             - --enable-metrics=true
             # For `vcsched ui`, which arrives on the loopback.
             - --page-address=127.0.0.1:8090
+            # Plain metrics only for port-forwards. Others ask and scrape over TLS, with a token.
+            - --listen-address=127.0.0.1:8080
+            - --secure-address=:11253
+            - --secure-secret=volcano-system/vcsched-scheduler-tls
+            - --caller-namespace=volcano-system
             # Shared with the scheduler it replaces and with the old Pod of a rolling update: whichever holds
             # the lease decides, never two.
             - --leader-elect=true
@@ -60,8 +65,8 @@ spec:
             - { name: POD_UID, valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.uid } } }
           terminationMessagePolicy: FallbackToLogsOnError
           ports:
-            - name: metrics
-              containerPort: 8080
+            - name: https
+              containerPort: 11253
             - name: healthz
               containerPort: 11251
           startupProbe: # on a busy node the start alone can take a minute

@@ -3,6 +3,11 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - rbac.yaml
+  - request-pods-policy.yaml
+  - caller-policy.yaml
+  - questions.yaml
+  - certificate.yaml
+  - networkpolicy.yaml
   - flowschema.yaml
   - deployment.yaml
   - service.yaml

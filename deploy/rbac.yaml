@@ -151,7 +151,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list, watch]
-  # Whether somebody who asks over the network why a gang waits may see it.
+  # What a caller may see, and whether a scraper may read the metrics.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
@@ -186,7 +186,7 @@ rules:
     resources: [leases]
     resourceNames: [volcano]
     verbs: [get, update]
-  # Request pods, which ask an autoscaler for nodes. admission/request-pods.yaml allows no others.
+  # Request pods, which ask an autoscaler for nodes. request-pods-policy.yaml allows no others.
   - apiGroups: [""]
     resources: [pods]
     verbs: [create]

@@ -7,15 +7,11 @@ metadata:
     app: volcano-scheduler
     app.kubernetes.io/name: vcsched
     app.kubernetes.io/component: scheduler
-  annotations:
-    prometheus.io/scrape: "true"
-    prometheus.io/path: /metrics
-    prometheus.io/port: "8080"
 spec:
   selector:
     app.kubernetes.io/name: vcsched
     app.kubernetes.io/component: scheduler
   ports:
-    - name: metrics
-      port: 8080
-      targetPort: metrics
+    - name: https
+      port: 11253
+      targetPort: https

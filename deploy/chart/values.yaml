@@ -23,9 +23,9 @@ custom:
   # In namespaces with the label vcsched.io/route=devices, pods that ask for devices go to vcsched, whatever scheduler they
   # name; with vcsched.io/route=all, all pods do (docs/reference/routing.md). Before Kubernetes 1.36, this starts the webhook.
   pod_routing_enable: false
-  # CRDs that exist and belong to something else are left alone. `helm template` and Argo CD cannot see them: there, set
-  # this to false if Volcano's CRDs are to stay.
-  crds_enable: true
+  # CRDs that exist and belong to something else are left alone. `helm template` and Argo CD cannot see them: there, the
+  # default is as controller_enable. Set it to false if the controllers are on and Volcano's CRDs are to stay.
+  crds_enable: ~
 
   # Requests and limits: burstable, small, medium or large (docs/tasks/install.md#sizes). *_resources replace them.
   cluster_size: burstable
@@ -38,6 +38,9 @@ custom:
   leader_elect_enable: true
   priority_class_name: system-cluster-critical
   logging_format: ~ # of all components: text (the default) or json
+  # For scrapers that were set up for Volcano: also serve the metrics without TLS and token, on ports 8080 and 8081.
+  # Whoever network_policy.metrics_from admits can then read the names of all jobs (docs/tasks/install.md#monitoring).
+  plain_metrics_enable: false
 
   scheduler_name: ~ # a name or a list of names; default: volcano
   scheduler_config_override: ~ # scheduler.conf, as text or a map; default: deploy/volcano-scheduler.conf
@@ -135,16 +138,17 @@ custom:
   controller_podLabels: ~
   history_podLabels: ~
 
-# Who may submit and ask about jobs in one namespace (docs/tasks/kubectl.md#users-of-one-namespace), such as
-#   - { namespace: vision, subjects: [{ kind: Group, name: vision-team }] }
 user_access:
+  # Who may submit jobs in one namespace (docs/tasks/kubectl.md#users-of-one-namespace), such as
+  #   - { namespace: vision, subjects: [{ kind: Group, name: vision-team }] }
   grants: []
+  # Who may reach the scheduler, beside those. It answers only about the namespaces whose jobs the user may list.
+  may_ask:
+    - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
 
 # Port 11253 of each pod serves questions, the page and metrics over TLS (docs/reference/security.md#tls).
 tls:
-  enable: false # a grant, network_policy.questions_from, `required` and `secret` also turn it on
-  required: false # serve metrics only there, with a token, and not over plain HTTP
-  secret: "" # a Secret with tls.crt and tls.key, which may be rotated; default: each pod makes a self-signed certificate
+  secret: "" # a Secret with tls.crt, tls.key and ca.crt, which may be rotated; default: vcsched makes its own certificate
 
 service:
   ipFamilyPolicy: ""
@@ -158,7 +162,6 @@ network_policy:
   # NetworkPolicy peers. The kubelet's probes and `kubectl port-forward` need no rule.
   metrics_from:
     - namespaceSelector: {}
-  questions_from: [] # who may reach /explain, /when and /plan over the network, on the TLS port
   egress: [] # if given, all other egress is denied: include the API server, and DNS, PostgreSQL and Prometheus for the history
 
 monitoring:
@@ -170,6 +173,6 @@ monitoring:
   dashboard_labels:
     grafana_dashboard: "1"
   interval: 30s
-  tls_config: {} # the ServiceMonitors' tlsConfig with tls.required; default: insecureSkipVerify
+  tls_config: {} # the ServiceMonitors' tlsConfig; default: verify the certificate for vcsched-tls.NAMESPACE.svc
   longest_wait_seconds: 3600 # threshold of VcschedGangWaitingLong
   runbook_url: "" # where docs/reference/runbook.md is published; alerts link to their section

@@ -34,10 +34,14 @@ spec:
             - --controllers=*
             - --leader-elect=true
             - --leader-elect-resource-namespace=volcano-system
+            # Plain metrics only for port-forwards. Others scrape over TLS, with a token.
+            - --listen-address=127.0.0.1:8081
+            - --secure-address=:11253
+            - --secure-secret=volcano-system/vcsched-controllers-tls
           terminationMessagePolicy: FallbackToLogsOnError
           ports:
-            - name: metrics
-              containerPort: 8081
+            - name: https
+              containerPort: 11253
             - name: healthz
               containerPort: 11251
           startupProbe: # on a busy node the start alone can take a minute

@@ -4,6 +4,9 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - rbac.yaml
+  - commands-policy.yaml
+  - certificate.yaml
+  - networkpolicy.yaml
   - flowschema.yaml
   - user-roles.yaml
   - deployment.yaml

@@ -19,6 +19,10 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+  # all: the token of a scraper is reviewed.
+  - apiGroups: [authentication.k8s.io]
+    resources: [tokenreviews]
+    verbs: [create]
   # all
   - apiGroups: [""]
     resources: [events]

@@ -32,7 +32,7 @@ from vcsched.kube.objects import Pod
 
 VCSCHED = str(Path(sys.executable).with_name("vcsched"))
 SIMULATOR_PAGE = Path(__file__).parents[2] / "docs/tasks/simulator.md"
-ADDRESSES = {"kubeconfig", "healthz_address", "listen_address"}
+ADDRESSES = {"kubeconfig", "healthz_address", "listen_address", "secure_address"}
 
 
 @contextlib.contextmanager

@@ -75,7 +75,7 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
         "scheduler_resources": container(expected[SCHEDULER])["resources"],
         "controller_resources": container(expected[THE_CONTROLLERS])["resources"],
     }
-    rendered = chart(*[BEFORE_POLICIES] * webhook, custom=custom, network_policy={"enable": False})
+    rendered = chart(*[BEFORE_POLICIES] * webhook, custom=custom)
     plugins = "  - name: numa-aware\n  - {name: fairshare, arguments: {fairshare.persistState: 'true'}}\n"
     plugins += "  - {name: deviceshare, arguments: {deviceshare.VGPUEnable: true}}\n"
     plugins += "  - name: network-topology-aware\n"
@@ -106,7 +106,6 @@ def test_the_package_knows_the_flags_and_the_configuration_of_a_default_installa
     *flags, level = shipped.scheduler_flags()
     history = (
         "--history-url=https://vcsched-history.volcano-system.svc:11253",
-        "--history-skip-tls-verify=true",
         "--history-token-file=/history/token",
     )
     assert container(objects[SCHEDULER])["args"] == [*flags, *history, level]
@@ -151,7 +150,7 @@ def test_one_value_gives_the_scheduler_alone():
     names = {name for name in chart(custom={"controller_enable": False}) if "CustomResourceDefinition" not in name}
 
     assert SCHEDULER in names
-    assert [name for name in names if "/vcsched-scheduler" not in name] == []
+    assert [name for name in names if not re.search("/vcsched-(scheduler|tls|caller|user|request-pods)", name)] == []
 
 
 @pytest.mark.parametrize("name", [SCHEDULER, THE_CONTROLLERS, "Deployment/vcsched-history"])
@@ -161,6 +160,40 @@ def test_every_program_can_write_a_temporary_file(name):
     mounted = {each["mountPath"]: each["name"] for each in pod["containers"][0]["volumeMounts"]}
 
     assert {"name": mounted["/tmp"], "emptyDir": {}} in pod["volumes"]
+
+
+@pytest.mark.parametrize(
+    ("custom", "has_crds"),
+    [
+        ({}, True),
+        ({"crds_enable": False}, False),
+        ({"controller_enable": False}, False),
+        ({"controller_enable": False, "crds_enable": True}, True),
+    ],
+)
+def test_without_sight_of_the_cluster_a_scheduler_alone_leaves_volcano_s_crds(custom, has_crds):
+    assert any(name.startswith("CustomResourceDefinition/") for name in chart(custom=custom)) == has_crds
+
+
+@pytest.mark.parametrize(
+    ("folder", "policies"), [(".", {"vcsched-caller", "vcsched-request-pods"}), ("controllers", {"vcsched-commands"})]
+)
+def test_a_right_comes_with_the_policy_that_limits_it(folder, policies):
+    custom = {"scheduler_enable": folder == ".", "controller_enable": folder != ".", "admission_enable": False}
+
+    for objects in kustomization(folder), chart(custom=custom):
+        bindings = [each for each in objects.values() if each["kind"] == "ValidatingAdmissionPolicyBinding"]
+        assert {each["spec"]["policyName"] for each in bindings} >= policies
+        assert objects.keys() >= {f"ValidatingAdmissionPolicy/{name}" for name in policies}
+
+
+def test_those_policies_follow_the_release_s_name_and_namespace():
+    objects = chart(release="b", namespace="ns")
+    text = json.dumps([objects[f"ValidatingAdmissionPolicy/b-{name}"] for name in ("caller", "request-pods")])
+
+    assert "volcano-system" not in text
+    assert "system:serviceaccount:ns:b-scheduler" in text
+    assert objects["ValidatingAdmissionPolicyBinding/b-caller"]["spec"]["policyName"] == "b-caller"
 
 
 def test_no_tool_deletes_the_crds():
@@ -239,7 +272,7 @@ def test_the_controllers_role_follows_what_is_enabled():
     no_ssh = controllers_rights(controller_disabled_job_plugins=["ssh"])
 
     assert {resource for _, resource, verb, _ in queue_only if verb in ("create", "delete")} == {
-        "events", "subjectaccessreviews", "commands",
+        "events", "subjectaccessreviews", "tokenreviews", "commands",
     }  # fmt: skip
     assert {resource for _, resource, _, _ in controllers_rights() - no_ssh} == {"secrets"}
     assert controllers_rights(controller_disabled_job_plugins=["svc"]) == controllers_rights()  # ray needs the same
@@ -312,6 +345,7 @@ def test_monitoring_is_installed_where_the_operator_is():
     assert added == {
         "ServiceMonitor/vcsched-scheduler", "ServiceMonitor/vcsched-controllers", "PrometheusRule/vcsched-alerts",
         "ServiceMonitor/vcsched-history", "ConfigMap/vcsched-dashboards",
+        *(f"{kind}/vcsched-scraper" for kind in ("ServiceAccount", "ClusterRole", "ClusterRoleBinding", "Secret")),
     }  # fmt: skip
 
 
@@ -330,10 +364,11 @@ def test_the_schema_and_the_manual_know_every_value():
 
 def test_a_grant_opens_the_questions_and_no_port_forward():
     subjects = [{"kind": "Group", "name": "team"}]
-    objects = chart(user_access={"grants": [{"namespace": "vision", "subjects": subjects}]})
+    objects = chart(user_access={"grants": [{"namespace": "vision", "subjects": subjects}], "may_ask": []})
     rule, token = objects["Role/vcsched-user-questions"]["rules"]
     service = objects[f"Service/{rule['resourceNames'][0].split(':')[1]}"]["spec"]
 
+    assert objects["RoleBinding/vcsched-user-questions"]["subjects"] == subjects
     assert rule["resources"] == ["services/proxy"]
     assert (token["resources"], token["resourceNames"]) == (["serviceaccounts/token"], ["vcsched-caller"])
     assert service["selector"] == objects[SCHEDULER]["spec"]["selector"]["matchLabels"]
@@ -468,6 +503,7 @@ def test_any_release_name_gives_valid_services_that_alerts_and_webhooks_find(rel
 
     assert all(re.fullmatch("[a-z][-a-z0-9]{0,62}", name) for name in services)
     (history,) = re.findall(r"--history-url=https://([^.]+)", str(objects[f"Deployment/{release}-scheduler"]))
+    services -= {"vcsched-tls", "vcsched-tls-all"}  # commands know these by name
     assert services == {webhooks[0]["clientConfig"]["service"]["name"], history, *re.findall(r'job=\\"([^\\]+)', rules)}
     assert f"Secret/{volume['secret']['secretName']}" in objects
 

@@ -100,10 +100,10 @@ def _switch(name: str, default: bool, text: str) -> Callable[[Callable[..., None
 )
 @_switch("--inherit-owner-annotations", True, "PodGroups of plain pods inherit annotations of the pods' owner.")
 @click.option("--healthz-address", default=":11251", callback=parse_address, help="/healthz and /readyz; '' for none.")
-@click.option("--listen-address", default=":8081", callback=parse_address, help="/metrics; '' for none.")
+@click.option("--listen-address", default=":8081", callback=parse_address, help="Plain /metrics; '' for none.")
 @click.option("--secure-address", default="", callback=parse_address, help="/metrics over TLS, with a token.")
 @click.option("--secure-cert-dir", default="", help="Folder with its tls.crt and tls.key. Default: self-signed.")
-@_switch("--secure-only", False, "Serve no /metrics over plain HTTP.")
+@click.option("--secure-secret", default="", help="Or else NAMESPACE/NAME of a Secret; filled if it is empty.")
 @click.option(
     "--webhook-address", default="", callback=parse_address, help="Serve the admission webhook, such as :8443."
 )
@@ -165,5 +165,5 @@ def _settings(flags: dict[str, Any]) -> Settings:
         webhook=webhook,
         secure_address=flags["secure_address"],
         secure_cert_dir=flags["secure_cert_dir"],
-        secure_only=flags["secure_only"],
+        secure_secret=flags["secure_secret"],
     )

@@ -59,10 +59,11 @@ def _url(_: click.Context, __: click.Parameter, text: str) -> str:
     help="A Prometheus with NVIDIA's DCGM exporter, to record the load of GPUs and apply the idle times of Queues.",
 )
 @click.option("--kubeconfig", default="", help="Default: $KUBECONFIG, the pod's account, or ~/.kube/config.")
-@click.option("--address", default="127.0.0.1:11252", callback=parse_address, help="Answers, /healthz and /readyz.")
-@click.option("--listen-address", default="", callback=parse_address, help="Serve /metrics, such as :8081.")
+@click.option("--address", default="127.0.0.1:11252", callback=parse_address, help="Probes, and local answers.")
+@click.option("--listen-address", default="", callback=parse_address, help="Plain /metrics, such as :8081.")
 @click.option("--secure-address", default="", callback=parse_address, help="Answers and /metrics over TLS.")
 @click.option("--secure-cert-dir", default="", help="Folder with its tls.crt and tls.key. Default: self-signed.")
+@click.option("--secure-secret", default="", help="Or else NAMESPACE/NAME of a Secret; filled if it is empty.")
 @click.option("--reader", default="", help="The scheduler's user name. Without it, only this machine is answered.")
 @click.option(
     "--scheduler-name",

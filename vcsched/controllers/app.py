@@ -38,7 +38,7 @@ from vcsched.kube.http.login import Login
 from vcsched.kube.lease import Election
 from vcsched.kube.objects.kinds import Resource
 from vcsched.kube.reviews import may_scrape
-from vcsched.kube.serving import Scrapers, tls_context
+from vcsched.kube.serving import Scrapers, secure_context
 
 log = logging.getLogger(__name__)
 
@@ -263,16 +263,14 @@ class App:
         async def scrape(_: web.Request) -> web.Response:
             return web.Response(body=generate_latest(metrics.REGISTRY), headers={"Content-Type": CONTENT_TYPE_LATEST})
 
-        settings, routes = self._settings, [web.get("/healthz", healthz), web.get("/readyz", readyz)]
-        if not settings.secure_only:
-            routes.append(web.get("/metrics", scrape))
+        settings, probes = self._settings, [web.get("/healthz", healthz), web.get("/readyz", readyz)]
         for address in filter(None, {settings.healthz, settings.metrics}):
-            await _listen(address, routes)
+            await _listen(address, [*probes, web.get("/metrics", scrape)] if address == settings.metrics else probes)
         if settings.secure_address is not None:
             try:
-                tls = tls_context(settings.secure_cert_dir)
-            except OSError as error:
-                raise Fatal(f"--secure-cert-dir: {error}") from None
+                tls = await secure_context(self._client, settings.secure_cert_dir, settings.secure_secret)
+            except (OSError, ApiError) as error:
+                raise Fatal(f"no certificate for --secure-address: {error}") from None
             await _listen(settings.secure_address, [Scrapers(partial(may_scrape, self._client)).route(scrape)], tls)
 
     def _handle_signals(self) -> None:

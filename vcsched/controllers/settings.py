@@ -59,7 +59,7 @@ class Settings:
     webhook: WebhookSettings | None
     secure_address: Address | None = None
     secure_cert_dir: str = ""
-    secure_only: bool = False
+    secure_secret: str = ""
 
 
 def enabled_controllers(text: str) -> frozenset[str]:

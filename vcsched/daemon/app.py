@@ -40,7 +40,7 @@ from vcsched.daemon.own_pod import TerminationMessage
 from vcsched.daemon.session_thread import FATAL, SchedulingThread
 from vcsched.framework.registry import PluginLoadError
 from vcsched.kube.http.errors import ApiError, LoginError
-from vcsched.kube.serving import Scrapers, tls_context
+from vcsched.kube.serving import Scrapers, read_certificate, tls_context
 from vcsched.kube.workloads.kinds import OWNERS
 from vcsched.policies.dependencies.waits import Dependencies
 
@@ -125,15 +125,14 @@ async def _serve_all(
     exposition = scheduling.exposition if options.enable_metrics else None
     if options.enable_metrics or options.enable_pprof:
         routes = metrics_routes(exposition, sys.argv if options.enable_pprof else None)
-        routes = access.only_local(routes) if options.secure_only else routes
         try:
             stack.push_async_callback((await serve(routes, options.listen_address)).close)
         except (OSError, ValueError) as error:
             log.error("no metrics or profiles, --listen-address %s: %s", options.listen_address, error)
     asker = Asker(scheduling, scheduling.io.read, options.caller_namespace)
-    history = HistoryProxy(
-        options.history_url, options.history_token_file, asker.listable, not options.history_skip_tls_verify
-    )
+    stored = await _stored_certificate(options, scheduling)
+    own = partial(read_certificate, options.secure_cert_dir) if options.secure_cert_dir else lambda: stored
+    history = HistoryProxy(options.history_url, options.history_token_file, asker.listable, own)
     if options.history_url:
         recalling = keep_recalling(lambda: scheduling.cache.part(Dependencies).has_absent, asker.ask, history.timeline)
         stack.callback(asyncio.create_task(recalling).cancel)
@@ -143,7 +142,7 @@ async def _serve_all(
         questions["/dump"] = dump_route(ask)
     page_api = {**api_routes(ask, asker.see, asker.shown.news), **history.routes("/api")}
     if options.secure_address:  # before the probes, so that a Ready pod answers here
-        server = await _serve_secure(options, scheduling, {**questions, **page_api}, metrics_routes(exposition))
+        server = await _serve_secure(options, scheduling, stored, {**questions, **page_api}, metrics_routes(exposition))
         stack.push_async_callback(server.close)
     if options.enable_healthz:
         server = await _serve_health(options, {**health_routes(scheduling.lacking), **access.only_local(questions)})
@@ -169,13 +168,23 @@ def _ask(options: Options, scheduling: SchedulingThread, asker: Asker) -> Ask:
     return SharedStarts(ask, lambda: len(scheduling.cache.cluster_state.tasks)).ask
 
 
+async def _stored_certificate(options: Options, scheduling: SchedulingThread) -> bytes:
+    """Return the certificate and key in `--secure-secret`, or b"" if the TLS port does not use that Secret."""
+    if not (options.secure_address and options.secure_secret) or options.secure_cert_dir:
+        return b""
+    try:
+        return await asyncio.to_thread(scheduling.io.certificate, options.secure_secret)
+    except ApiError as error:
+        raise StartError(f"cannot start: {error}") from error
+
+
 async def _serve_secure(
-    options: Options, scheduling: SchedulingThread, questions: access.Routes, metrics: access.Routes
+    options: Options, scheduling: SchedulingThread, stored: bytes, questions: access.Routes, metrics: access.Routes
 ) -> Server:
     scrapers = Scrapers(lambda token: asyncio.to_thread(scheduling.io.may_scrape, token))
     routes = {**file_routes(), **access.for_callers(questions), **access.for_scrapers(metrics, scrapers)}
     try:
-        return await serve(routes, options.secure_address, tls_context(options.secure_cert_dir))
+        return await serve(routes, options.secure_address, tls_context(options.secure_cert_dir, stored))
     except (OSError, ValueError) as error:
         raise StartError(f"--secure-address {options.secure_address}: {error}") from error
 

@@ -17,14 +17,14 @@ from prometheus_client import generate_latest
 from vcsched.history import metrics
 from vcsched.history.access import Reader, is_local
 from vcsched.history.recording import Recording
-from vcsched.history.server import answer_routes
+from vcsched.history.server import Admits, answer_routes
 from vcsched.history.settings import Address, Settings
 from vcsched.history.store.database import UnusableDatabaseError, engine_of, engine_of_file, used_part_of_volume
 from vcsched.kube.http.client import Client
-from vcsched.kube.http.errors import LoginError
+from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login
 from vcsched.kube.reviews import may_scrape
-from vcsched.kube.serving import Scrapers, tls_context
+from vcsched.kube.serving import Scrapers, secure_context
 
 log = logging.getLogger(__name__)
 
@@ -40,7 +40,7 @@ def main(settings: Settings) -> int:
         return 1
     try:
         uvloop.run(_run(replace(settings, prometheus_login_dir=os.environ.get(LOGIN_VARIABLE, ""))))
-    except (UnusableDatabaseError, LoginError, OSError) as error:
+    except (UnusableDatabaseError, LoginError, ApiError, OSError) as error:
         log.critical("cannot start: %s", error)
         return 1
     return 0
@@ -63,17 +63,24 @@ async def _run(settings: Settings) -> None:
         stack.push_async_callback(client.close)
         stack.callback(asyncio.create_task(login.keep_fresh()).cancel)
         admits = Reader(client, settings.reader).admits if settings.reader else is_local
+        admits = partial(_unless_exposed, admits)
         answers = answer_routes(engine, admits, recording.unwritten_gap, is_temporary=settings.temporary_storage)
         await _serve(stack, settings.address, [*answers, web.get("/healthz", health), web.get("/readyz", health)])
         await _serve(stack, settings.listen_address, [web.get("/metrics", _metrics)])
         if settings.secure_address is not None:
+            tls = await secure_context(client, settings.secure_cert_dir, settings.secure_secret)
             guarded = Scrapers(partial(may_scrape, client)).route(_metrics)
-            await _serve(stack, settings.secure_address, [*answers, guarded], tls_context(settings.secure_cert_dir))
+            await _serve(stack, settings.secure_address, [*answers, guarded], tls)
         running = asyncio.create_task(recording.run())
         for number in (signal.SIGTERM, signal.SIGINT):
             asyncio.get_running_loop().add_signal_handler(number, running.cancel)
         with suppress(asyncio.CancelledError):
             await running
+
+
+async def _unless_exposed(admits: Admits, request: web.Request) -> bool:
+    """Return whether to answer a request. Other machines must use TLS, whatever token they have."""
+    return (request.secure or await is_local(request)) and await admits(request)
 
 
 async def _metrics(_: web.Request) -> web.Response:

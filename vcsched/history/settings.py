@@ -21,6 +21,7 @@ class Settings:
     listen_address: Address | None = None
     secure_address: Address | None = None
     secure_cert_dir: str = ""
+    secure_secret: str = ""
     reader: str = ""
     scheduler_names: tuple[str, ...] = ("volcano",)
     default_queue: str = "default"

@@ -17,7 +17,7 @@ from typing import Any
 
 import uvloop
 
-from vcsched.kube import probe, queues, reviews
+from vcsched.kube import certificates, probe, queues, reviews
 from vcsched.kube.agreement import Agreement
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError, FencedError
@@ -136,12 +136,16 @@ class IO:
         return self.call(self._client.get(path, timeout_s=timeout_s))
 
     def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
-        """Return the namespaces among `namespaces` in which the owner of `token` may list PodGroups.
+        """Return the namespaces among `namespaces` in which the owner of `token` may list jobs.
 
         Return None if the owner may list them cluster-wide. For `caller_namespace`, see `reviews.listable`. Raises
         `ApiError`.
         """
         return self.call(reviews.listable(self._client, token, namespaces, caller_namespace))
+
+    def certificate(self, secret: str) -> bytes:
+        """Return the certificate and key in a Secret, as `certificates.from_secret` does."""
+        return self.call(certificates.from_secret(self._client, secret))
 
     def may_scrape(self, token: str) -> bool:
         """Return whether the owner of a token may get /metrics. Raises `ApiError`."""

@@ -1,7 +1,7 @@
 """Authenticates and authorizes the callers of vcsched's HTTP API through the API server.
 
-A TokenReview identifies the caller, and a SubjectAccessReview checks their permissions. Whoever may list the PodGroups
-of a namespace may also learn why one of them is pending.
+A TokenReview identifies the caller, and a SubjectAccessReview checks their permissions. Whoever may list the jobs of
+a namespace may also learn why one of them is pending. The right to list any one of `_JOBS` counts as that.
 """
 
 import asyncio
@@ -14,7 +14,6 @@ from vcsched.kube import caller_tokens
 from vcsched.kube.caller_tokens import ACCOUNT, AUDIENCE, LIFETIME_S, User
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import KINDS, PodGroup
 
 TOKENS = "/apis/authentication.k8s.io/v1/tokenreviews"
 ACCESS = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
@@ -22,14 +21,15 @@ UNKNOWN_TOKEN = "UnknownToken"
 AT_ONCE = 8
 """The most SubjectAccessReviews that run at once for one caller.
 
-A caller needs one review for each namespace, and a thousand at once would delay binds.
+A caller needs up to three reviews for each namespace, and a thousand at once would delay binds.
 """
+_JOBS = (("batch", "jobs"), ("scheduling.volcano.sh", "podgroups"), ("batch.volcano.sh", "jobs"))
 
 
 async def listable(
     client: Client, token: str, namespaces: Collection[str], caller_namespace: str = ""
 ) -> list[str] | None:
-    """Return the namespaces among `namespaces` in which the owner of `token` may list PodGroups.
+    """Return the namespaces among `namespaces` in which the owner of `token` may list jobs.
 
     Return None if the owner may list them cluster-wide.
 
@@ -96,9 +96,11 @@ async def _named_user(client: Client, token: str, namespace: str) -> User:
 
 
 async def _may_list(client: Client, user: User, namespace: str) -> bool:
-    resource = KINDS[PodGroup]
-    attributes = {"verb": "list", "group": resource.group, "resource": resource.plural, "namespace": namespace}
-    return await _may(client, user, resourceAttributes=attributes)
+    for group, resource in _JOBS:
+        attributes = {"verb": "list", "group": group, "resource": resource, "namespace": namespace}
+        if await _may(client, user, resourceAttributes=attributes):
+            return True
+    return False
 
 
 async def _may(client: Client, user: User, **attributes: dict[str, str]) -> bool:

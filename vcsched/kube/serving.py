@@ -9,12 +9,13 @@ import ssl
 import tempfile
 import time
 from collections.abc import Awaitable, Callable
-from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from aiohttp import web
 
 from vcsched import reading
+from vcsched.kube import certificates
+from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError, FencedError
 
 log = logging.getLogger(__name__)
@@ -24,19 +25,21 @@ _OUTAGE_S = 3600.0
 _REVIEW_S = 3.0
 
 
-def tls_context(folder: str) -> ssl.SSLContext:
-    """Return a server TLS context with the files `tls.crt` and `tls.key` in `folder`. If `folder` is "", use a new
-    self-signed certificate.
+def read_certificate(folder: str) -> bytes:
+    """Return the files `tls.crt` and `tls.key` in a folder as one PEM text. Raises `OSError`."""
+    return b"\n".join(reading.read_bytes(Path(folder, name), reading.MOST_BYTES) for name in certificates.FILES)
 
-    The files are read for each new connection, so a rotated Secret needs no restart. Raises `OSError`.
+
+def tls_context(folder: str, stored: bytes = b"") -> ssl.SSLContext:
+    """Return a server TLS context with the files `tls.crt` and `tls.key` in `folder`.
+
+    The files are read for each new connection, so a rotated Secret needs no restart. If `folder` is "", use the
+    certificate and key in `stored`, or else a new self-signed certificate. Raises `OSError`.
     """
     if not folder:
-        return _context(_self_signed())
+        return _context(stored or b"".join(certificates.self_signed()))
 
-    def read() -> bytes:
-        return b"\n".join(reading.read_bytes(Path(folder, name), reading.MOST_BYTES) for name in ("tls.crt", "tls.key"))
-
-    tried = read()
+    tried = read_certificate(folder)
     try:
         first = newest = _context(tried)
     except ssl.SSLError as error:
@@ -45,7 +48,7 @@ def tls_context(folder: str) -> ssl.SSLContext:
     def use_newest(connection: ssl.SSLSocket | ssl.SSLObject, *_: object) -> None:
         nonlocal tried, newest
         try:
-            if (pem := read()) != tried:
+            if (pem := read_certificate(folder)) != tried:
                 tried = pem
                 newest = _context(pem)
                 log.info("loaded a new certificate from %s", folder)
@@ -55,6 +58,11 @@ def tls_context(folder: str) -> ssl.SSLContext:
 
     first.sni_callback = use_newest  # also called if the client sends no name
     return first
+
+
+async def secure_context(client: Client, folder: str, secret: str) -> ssl.SSLContext:
+    """Return the server TLS context for `--secure-cert-dir` and `--secure-secret`. Raises `OSError`, `ApiError`."""
+    return tls_context(folder, await certificates.from_secret(client, secret) if secret and not folder else b"")
 
 
 def _context(pem: bytes) -> ssl.SSLContext:
@@ -68,28 +76,6 @@ def _context(pem: bytes) -> ssl.SSLContext:
         file.flush()
         context.load_cert_chain(f"/proc/self/fd/{file.fileno()}" if is_in_memory else file.name, password="")
     return context
-
-
-def _self_signed() -> bytes:
-    from cryptography import x509  # slow to import
-    from cryptography.hazmat.primitives.asymmetric import ec
-    from cryptography.hazmat.primitives.hashes import SHA256
-    from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-
-    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
-    name = x509.Name.from_rfc4514_string("CN=vcsched")
-    certificate = (
-        x509.CertificateBuilder()
-        .subject_name(name)
-        .issuer_name(name)
-        .public_key(key.public_key())
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(now - timedelta(hours=1))
-        .not_valid_after(now + timedelta(days=3650))
-        .add_extension(x509.SubjectAlternativeName([x509.DNSName("localhost")]), critical=False)
-        .sign(key, SHA256())
-    )
-    return certificate.public_bytes(Encoding.PEM) + key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
 
 class Scrapers:

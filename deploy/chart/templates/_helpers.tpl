@@ -244,6 +244,20 @@ subjects: {{ toJson $subjects }}
 {{- end }}
 {{- end }}
 
+{{/* The admission policy in `file`, with its binding, named after the release. It limits a right that the chart gives,
+so it is installed with that right, whatever custom.admission_enable says. */}}
+{{- define "vcsched.guard" -}}
+{{- $release := .root.Release }}
+{{- $text := .root.Files.Get (print "files/" .file) | replace "volcano-system:vcsched-" (printf "%s:%s-" $release.Namespace $release.Name) }}
+{{- range replace "'volcano-system'" (squote $release.Namespace) $text | splitList "\n---\n" }}
+{{- $object := fromYaml . }}
+{{- $name := print $release.Name (trimPrefix "vcsched" $object.metadata.name) }}
+{{- if $object.spec.policyName }}{{ $_ := set $object.spec "policyName" $name }}{{ end }}
+---
+{{ set $object "metadata" (dict "name" $name "labels" (include "vcsched.labels" $ | fromYaml)) | toYaml }}
+{{- end }}
+{{- end }}
+
 {{/* The rules for the lease with this name, as JSON. The right to create cannot be limited to a name. */}}
 {{- define "vcsched.leaseRules" -}}
 {{- $leases := dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") }}
@@ -261,17 +275,15 @@ subjects: {{ toJson $subjects }}
 {{- define "vcsched.surroundings" -}}
 {{- $values := .root.Values }}
 {{- $metrics := index $values.custom (print .prefix "_metrics_enable") }}
-{{- $isClosed := $values.tls.required }}
-{{- $ports := dict }}
-{{- if not $isClosed }}{{ $_ := set $ports "metrics" .port }}{{ end }}
-{{- if include "vcsched.hasTls" .root }}{{ $_ := set $ports "https" 11253 }}{{ end }}
+{{- $ports := dict "https" 11253 }}
+{{- if $values.custom.plain_metrics_enable }}{{ $_ := set $ports "metrics" .port }}{{ end }}
 {{- $app := eq .component "scheduler" | ternary (dict "app" "volcano-scheduler") dict }}
 {{- if $metrics }}
 ---
 apiVersion: v1
 kind: Service
 {{ include "vcsched.metadata" (merge (dict "name" (include "vcsched.serviceName" (dict "root" .root "ending" (print .component "-service"))) "extra" $app) .) }}
-  {{- if not $isClosed }}
+  {{- if $values.custom.plain_metrics_enable }}
   annotations:
     prometheus.io/scrape: "true"
     prometheus.io/path: /metrics
@@ -302,14 +314,10 @@ spec:
   endpoints:
     - path: /metrics
       interval: {{ quote $values.monitoring.interval }}
-      {{- if $isClosed }}
       port: https
       scheme: https
       authorization: { credentials: { name: {{ print .root.Release.Name "-scraper" | quote }}, key: token } }
-      tlsConfig: {{ $values.monitoring.tls_config | default (dict "insecureSkipVerify" true) | toJson }}
-      {{- else }}
-      port: metrics
-      {{- end }}
+      tlsConfig: {{ include "vcsched.scrapeTls" . }}
 {{- end }}
 {{- end }}
 {{- if and $values.pod_disruption_budget.enable (gt (index $values.custom (print .prefix "_replicas") | int) 1) }}
@@ -328,7 +336,8 @@ spec:
 {{- $ingress := .ingress | default list }}
 {{- if and $metrics $values.network_policy.metrics_from }}
 {{- range $port := $ports }}
-{{- $ingress = append $ingress (dict "from" $values.network_policy.metrics_from "ports" (list (dict "port" $port))) }}
+{{- $rule := dict "ports" (list (dict "port" $port)) }}
+{{- if not (has $rule $ingress) }}{{ $ingress = append $ingress (set $rule "from" $values.network_policy.metrics_from) }}{{ end }}
 {{- end }}
 {{- end }}
 ---

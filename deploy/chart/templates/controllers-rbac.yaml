@@ -49,9 +49,9 @@ The rules of deploy/controllers/rbac.yaml that an enabled controller needs. Ther
 {{- end }}
 {{- $_ := set $found $object.kind $rules }}
 {{- end }}
-{{- if and $custom.controller_metrics_enable (include "vcsched.hasTls" .) }}
-{{- $reviews := dict "apiGroups" (list "authentication.k8s.io") "resources" (list "tokenreviews") "verbs" (list "create") }}
-{{- $_ := set $found "ClusterRole" (append $found.ClusterRole $reviews) }}
-{{- end }}
 {{ include "vcsched.rbac" (dict "root" . "component" "controllers" "rules" $found.ClusterRole "localRules" $found.Role) }}
+{{- end }}
+{{- /* With the admission policies, members may create Commands, also for Volcano's controllers. */}}
+{{- if or .Values.custom.controller_enable .Values.custom.admission_enable }}
+{{- include "vcsched.guard" (dict "root" . "component" "admission" "file" "commands-policy.yaml") }}
 {{- end }}

@@ -26,14 +26,11 @@ data:
             {{- if $custom.controller_config_override }}
             - --configmap={{ .Release.Name }}-controllers-configmap
             {{- end }}
-            {{- if or (not $custom.controller_metrics_enable) .Values.tls.required }}
+            {{- if $custom.controller_metrics_enable }}
+            - --listen-address={{ include "vcsched.plainHost" $this }}:8081
+            {{- include "vcsched.tlsFlags" $this | nindent 12 }}
+            {{- else }}
             - --listen-address=
-            {{- end }}
-            {{- if and $custom.controller_metrics_enable (include "vcsched.hasTls" .) }}
-            {{- include "vcsched.tlsFlags" . | nindent 12 }}
-            {{- end }}
-            {{- if .Values.tls.required }}
-            - --secure-only=true
             {{- end }}
             {{- range $flag, $key := dict "kube-api-qps" "kube_api_qps" "kube-api-burst" "kube_api_burst" "worker-threads" "worker_threads" "v" "log_level" }}
             {{- $value := index $custom (print "controller_" $key) }}
@@ -77,5 +74,8 @@ data:
         {{- range $name, $secret := $secrets }}
         - { name: {{ $name }}, secret: { secretName: {{ quote $secret }} } }
         {{- end }}
+{{- if $custom.controller_metrics_enable }}
+{{- include "vcsched.certificate" $this }}
+{{- end }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8081 "ingress" $ingress) $this) }}
 {{- end }}

@@ -1,6 +1,7 @@
 {{- /* For users of `kubectl vcsched` with rights in one namespace. They reach the scheduler through the API server's
-proxy of a Service, and not by port-forward, which would show them every namespace. */}}
-{{- if and .Values.custom.scheduler_enable .Values.user_access.grants }}
+proxy of a Service, and not by port-forward, which would show them every namespace. The right to ask shows nothing by
+itself: the scheduler answers only about the namespaces whose jobs the user may list. */}}
+{{- if .Values.custom.scheduler_enable }}
 {{- $user := dict "root" . "component" "user" }}
 {{- $name := print .Release.Name "-user" }}
 {{- /* Commands ask the second Service if the first has no leader, since a leader whose sessions fail is not ready.
@@ -39,8 +40,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 {{ include "vcsched.metadata" (merge (dict "suffix" "-questions") $user) }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ print $name "-questions" | quote }} }
-subjects:
-  {{- range .Values.user_access.grants }}
-  {{- toYaml .subjects | nindent 2 }}
-  {{- end }}
+{{- $subjects := .Values.user_access.may_ask | default list }}
+{{- range .Values.user_access.grants }}{{ $subjects = concat $subjects .subjects }}{{ end }}
+subjects: {{ toJson $subjects }}
 {{- end }}

@@ -78,4 +78,7 @@
 {{- end }}
 {{- end }}{{ end }}
 {{ include "vcsched.rbac" (dict "root" . "component" "scheduler" "rules" $rules "localRules" $local "roleSuffix" "-lease") }}
+{{- if $mayScale }}
+{{- include "vcsched.guard" (dict "root" . "component" "admission" "file" "request-pods-policy.yaml") }}
+{{- end }}
 {{- end }}

@@ -42,15 +42,9 @@ data:
             - --enable-pprof=true
             {{- end }}
             - --page-address=127.0.0.1:8090
-            {{- if include "vcsched.hasTls" . }}
-            {{- include "vcsched.tlsFlags" . | nindent 12 }}
-            {{- end }}
-            {{- if .Values.tls.required }}
-            - --secure-only=true
-            {{- end }}
-            {{- if .Values.user_access.grants }}
+            - --listen-address={{ include "vcsched.plainHost" $this }}:8080
+            {{- include "vcsched.tlsFlags" $this | nindent 12 }}
             - --caller-namespace={{ .Release.Namespace }}
-            {{- end }}
             - --leader-elect={{ $custom.leader_elect_enable }}
             - --leader-elect-resource-namespace={{ .Release.Namespace }}
             {{- if ne (include "vcsched.schedulerLease" .) "volcano" }}
@@ -83,7 +77,6 @@ data:
             {{- if include "vcsched.hasHistory" . }}
             {{- $host := printf "%s.%s.svc" (include "vcsched.serviceName" (dict "root" . "ending" "history")) .Release.Namespace }}
             - --history-url=https://{{ $host }}:11253
-            - --history-skip-tls-verify=true
             - --history-token-file=/history/token
             {{- end }}
             {{- with $custom.logging_format }}
@@ -125,13 +118,8 @@ data:
         {{- with $custom.scheduler_plugins_configmap }}
         - { name: plugins, configMap: { name: {{ quote . }} } }
         {{- end }}
-{{- $ingress := list }}
-{{- $ports := list (dict "port" 11253) }}
-{{- if .Values.user_access.grants }}
-{{- /* No selector names the API server. A question over the network needs a token that may list PodGroups. */}}
-{{- $ingress = list (dict "ports" $ports) }}
-{{- else if .Values.network_policy.questions_from }}
-{{- $ingress = list (dict "from" .Values.network_policy.questions_from "ports" $ports) }}
-{{- end }}
+{{- include "vcsched.certificate" (merge (dict "sharedWith" (include "vcsched.hasHistory" . | empty | ternary "" "history")) $this) }}
+{{- /* From anywhere, because no selector names the API server. Every answer on this port needs a token. */}}
+{{- $ingress := list (dict "ports" (list (dict "port" 11253))) }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8080 "ingress" $ingress) $this) }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- /* The account whose token the ServiceMonitors send, so that vcsched never sees Prometheus's own. */}}
-{{- if and .Values.tls.required (include "vcsched.monitors" (dict "root" . "key" "service_monitor_enable")) }}
+{{- if include "vcsched.monitors" (dict "root" . "key" "service_monitor_enable") }}
 {{- $this := dict "root" . "component" "scraper" }}
 {{ include "vcsched.rbac" (merge (dict "rules" (list (dict "nonResourceURLs" (list "/metrics") "verbs" (list "get")))) $this) }}
 ---

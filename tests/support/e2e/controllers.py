@@ -36,7 +36,8 @@ class Controllers:
         self._is_forked = is_forked
         self._reserved = reserve_ports(1)
         self._address = f"127.0.0.1:{ports_of(self._reserved)[0]}"
-        addresses = f"--healthz-address={self._address}", "--listen-address="
+        addresses = f"--healthz-address={self._address}", f"--listen-address={self._address}", "--secure-address="
+        flags = [each for each in flags if each not in ("--listen-address=127.0.0.1:8081", "--secure-address=:11253")]
         self._flags = [*shipped.controllers_flags(), f"--kubeconfig={kubeconfig}", *addresses, *flags]
         self._log_file = log_file
         self._offset = 0

@@ -24,7 +24,8 @@ DEPLOY = ROOT / "deploy"
 CONFIGURATION = shipped.CONFIGURATION.read_text()
 READY_WITHIN_S = 120.0
 TLS_PORT = "--secure-address=:11253"
-"""The chart's flag. The process then listens at `Daemon.secure_url` instead."""
+"""The chart's flag. Only a test that gives it has a TLS port, at `Daemon.secure_url`: it needs the chart's Secret."""
+_METRICS_PORT = "--listen-address=127.0.0.1:8080"
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(ROOT)}
 
 
@@ -62,8 +63,8 @@ class Daemon:
             f"--cache-dump-dir={self.folder}",
             "--page-address=127.0.0.1:0",
             "--schedule-period=100ms",
-            *flags,
-            *([f"--secure-address=127.0.0.1:{secure}"] if TLS_PORT in flags else []),
+            *(each for each in flags if each != _METRICS_PORT),
+            f"--secure-address=127.0.0.1:{secure}" if TLS_PORT in flags else "--secure-address=",
             "2>&1",  # the stock manifests pass this as an argument
         ]
         environment = {**ENVIRONMENT, "DEBUG_SOCKET_DIR": str(self.folder), **environment}

@@ -6,6 +6,7 @@ import sys
 import urllib.error
 import urllib.request
 
+from tests.support.certificates import Authority
 from tests.support.controlplane.launch import ports_of, reserve_ports
 from tests.support.e2e.controllers import wait
 
@@ -22,16 +23,23 @@ def fetch(url, body=None, **headers):
 
 
 class History:
-    """It listens on the same ports after each `start`."""
+    """It listens on the same ports after each `start`.
 
-    def __init__(self, kubeconfig, folder, database, *flags):
+    With the chart's flags it has a TLS port, which a scheduler with `scheduler_flags` asks. Both have a certificate
+    from `folder`, or with `uses_secret` the one in the chart's Secret.
+    """
+
+    def __init__(self, kubeconfig, folder, database, *flags, uses_secret=False):
         self._reserved = reserve_ports(3)
         answers, metrics, secure = (f"127.0.0.1:{port}" for port in ports_of(self._reserved))
         self.url, self.metrics_url = f"http://{answers}", f"http://{metrics}/metrics"
         self._flags = [*flags, f"--kubeconfig={kubeconfig}", f"--address={answers}", f"--listen-address={metrics}"]
         if any(each.startswith("--secure-address") for each in flags):  # as the chart's flags do
             self.secure_url = f"https://{secure}"
-            self._flags.append(f"--secure-address={secure}")
+            Authority().issue("CN=vcsched", folder / "certificate")
+            certificate = [] if uses_secret else [f"--secure-cert-dir={folder}/certificate"]
+            self._flags += [f"--secure-address={secure}", *certificate]
+            self.scheduler_flags = [f"--history-url={self.secure_url}", *certificate]
         self._environment = {"VCSCHED_HISTORY_DATABASE": database}
         self.log = folder / "history.log"
 

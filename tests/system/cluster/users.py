@@ -44,7 +44,7 @@ class User:
 
 @pytest.fixture(scope="module")
 def user(empty_cluster, tmp_path_factory):
-    with granted(tmp_path_factory.mktemp("user") / "kubeconfig", "--set=tls.required=true") as made:
+    with granted(tmp_path_factory.mktemp("user") / "kubeconfig") as made:
         yield made
 
 

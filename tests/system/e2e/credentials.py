@@ -1,6 +1,9 @@
 """A site with credentials, and requests to it."""
 
 import json
+import re
+import subprocess
+import sys
 import urllib.error
 import urllib.request
 from contextlib import closing
@@ -13,14 +16,13 @@ from click.testing import CliRunner
 from tests.support.certificates import UNVERIFIED
 from tests.support.controlplane.launch import ports_of, reserve_ports
 from tests.support.controlplane.tunnel import POD_IP
-from tests.support.deploy.chart_parts import MONITORING, SCHEDULER, container
+from tests.support.deploy.chart_parts import MONITORING
 from tests.support.deploy.rendering import chart
 from tests.support.e2e.cluster import SYSTEM
 from tests.support.e2e.controllers import wait
+from tests.support.e2e.daemon import TLS_PORT
 from vcsched.cli.main import main
 from vcsched.kube import caller_tokens
-
-ACCESS_FLAGS = ("--secure-", "--caller-", "--history-skip")
 
 
 def fetch(url, token="", header="Authorization", **more):
@@ -47,16 +49,19 @@ class Site:
             cluster.gang(job, cpu=1, namespace=namespace)
         cluster.submit()
 
-    def install(self, **tls):
-        """Apply the chart's objects for access. `chart` takes no names that repeat, so the second grant is a copy."""
+    def install(self):
+        """Add the chart's grants and its scraper to the kustomization.
+
+        `chart` takes no names that repeat, so the second grant is a copy.
+        """
         first, second = ([{"kind": "Group", "name": group}] for group in ("team-a", "team-b"))
-        self.objects = chart(MONITORING, user_access={"grants": [{"namespace": self.a, "subjects": first}]}, tls=tls)
-        self.objects["RoleBinding/vcsched-user-questions"]["subjects"] += second
+        self.objects = chart(MONITORING, user_access={"grants": [{"namespace": self.a, "subjects": first}]})
         copy = {"metadata": {"name": "vcsched-user", "namespace": self.b}, "subjects": second}
-        parts = "user", "caller", "scraper"
-        labelled = [(each, each["metadata"].get("labels", {})) for each in self.objects.values()]
-        chosen = [each for each, labels in labelled if labels.get("app.kubernetes.io/component") in parts]
+        chosen = [each for name, each in self.objects.items() if re.search("/vcsched-(user|jobs-.*|scraper)$", name)]
         self.apply(*chosen, self.objects["RoleBinding/vcsched-user"] | copy)
+        self.await_policy()
+
+    def await_policy(self):
         wait(lambda: self.token(self.plane.admin, {"username": "somebody"}) == "")
 
     def apply(self, *objects):
@@ -69,13 +74,10 @@ class Site:
         self._reserved += reserve_ports(1)
         return ports_of(self._reserved)[-1]
 
-    def flags(self, deployment):
-        return [each for each in container(self.objects[deployment])["args"] if each.startswith(ACCESS_FLAGS)]
-
     def scheduler(self, *flags):
-        """Start a replica with the chart's flags for access."""
+        """Start a replica with its TLS port."""
         plain = self.port()
-        made = self._daemon(*self.flags(SCHEDULER), f"--page-address=127.0.0.1:{plain}", *flags)
+        made = self._daemon(TLS_PORT, f"--page-address=127.0.0.1:{plain}", *flags)
         made.port, made.page_port = urlsplit(made.secure_url).port, plain
         return made
 
@@ -133,3 +135,14 @@ def site(installed, cluster, daemon, kubectl, tmp_path):
 
 def run(kubeconfig, line, *more):
     return CliRunner().invoke(main, [f"--kubeconfig={kubeconfig}", *line.split(), *more])
+
+
+def on_page(kubeconfig, *flags):
+    """Return the running jobs that `vcsched ui` shows, once there are some."""
+    command = sys.executable, "-m", "vcsched", "ui", "--port=0", f"--kubeconfig={kubeconfig}", *flags
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as ui:
+        try:
+            url = ui.stdout.readline().split()[0]
+            return [job["name"] for job in wait(lambda: json.loads(fetch(f"{url}/api/jobs?state=runs")[1])["jobs"])]
+        finally:
+            ui.terminate()

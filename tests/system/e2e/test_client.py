@@ -28,7 +28,7 @@ pytestmark = pytest.mark.controlplane
 @pytest.fixture
 def user(site, cluster, tmp_path):  # noqa: F811
     """The kubeconfig of a user of one namespace, whose jobs run. The scheduler has a history."""
-    site.install(required=True)
+    site.install()
     plane, name = site.plane, "vcsched-history"
     site.apply(*(site.objects[f"{kind}/{name}"] for kind in ("ServiceAccount", "ClusterRole", "ClusterRoleBinding")))
     flags = container(site.objects[f"Deployment/{name}"])["args"]
@@ -41,7 +41,7 @@ def user(site, cluster, tmp_path):  # noqa: F811
         programs_as_pods(cluster, tmp_path),
     ):
         history.start()
-        scheduler = site.scheduler(f"--history-url={history.secure_url}", f"--history-token-file={tmp_path}/token")
+        scheduler = site.scheduler(*history.scheduler_flags, f"--history-token-file={tmp_path}/token")
         site.route("vcsched-tls", scheduler.port)
         kubeconfig = plane.certificate_kubeconfig("ada", "team-a")
         site.kubectl("config", "set-context", "--current", f"--namespace={site.a}", kubeconfig=kubeconfig)

@@ -1,22 +1,14 @@
-"""Users with the chart's grant ask through the real API server's proxy, and scrapers read metrics, over TLS."""
+"""Users ask through the real API server's proxy, over TLS."""
 
 import json
-import subprocess
-import sys
-import urllib.error
-import urllib.request
-from contextlib import closing
 
 import pytest
 
+from tests.support.controlplane.kubectl import DEPLOY
 from tests.support.controlplane.tunnel import POD_IP
-from tests.support.deploy.chart_parts import container
-from tests.support.e2e.accounts import OUR_ACCOUNT
-from tests.support.e2e.cluster import SYSTEM
-from tests.support.e2e.controllers import ACCOUNT, Controllers, wait
+from tests.support.e2e.controllers import wait
 from tests.support.e2e.installation import WITHOUT_CONTROLLERS
-from tests.support.history.process import History
-from tests.system.e2e.credentials import fetch, run, site
+from tests.system.e2e.credentials import fetch, on_page, run, site
 from vcsched.cli.client import failover
 from vcsched.kube import caller_tokens
 from vcsched.kube.keys import TOKEN_HEADER
@@ -30,17 +22,6 @@ def seen(kubeconfig, *flags):
     done = run(kubeconfig, "jobs -A -o json", *flags)
     assert done.exit_code == 0, done.output
     return "".join(sorted(job["name"] for job in json.loads(done.stdout)["jobs"]))
-
-
-def on_page(kubeconfig, *flags):
-    """Return the running jobs that `vcsched ui` shows, once there are some."""
-    command = sys.executable, "-m", "vcsched", "ui", "--port=0", f"--kubeconfig={kubeconfig}", *flags
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as ui:
-        try:
-            url = ui.stdout.readline().split()[0]
-            return [job["name"] for job in wait(lambda: json.loads(fetch(f"{url}/api/jobs?state=runs")[1])["jobs"])]
-        finally:
-            ui.terminate()
 
 
 def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, kubectl):
@@ -69,7 +50,6 @@ def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, ku
         assert run(ada, line).exit_code == 0, line
     assert run(ada, f"explain podgroup/b -n {site.b}").exit_code == 1
     assert on_page(ada) == ["a"]
-    assert "user_access" in run(plane.admin, "jobs --as=stranger").stderr
 
     # The API server issues only a short-lived token with the whole and true identity, and takes that for no login.
     me = json.loads(kubectl("auth", "whoami", "-o=json", kubeconfig=ada).stdout)["status"]["userInfo"]
@@ -96,13 +76,14 @@ def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, ku
         assert fetch(f"http://127.0.0.1:{scheduler.page_port}/api/jobs", each, Host=POD_IP)[0] == 403
     assert fetch(f"{scheduler.healthz}/jobs")[0] == 200  # as by port-forward
 
-    # Without the policy anybody with a grant can forge a token, which the scheduler refuses.
+    # Without the policy anybody can forge a token, which the scheduler refuses.
     kubectl("delete", "validatingadmissionpolicybinding", "vcsched-caller")
     forged = wait(lambda: site.token(ada, {"username": "auditor"}))
     lasting = site.token(ada, {"username": "auditor"}, expirationSeconds=3600)
     assert lasting
     assert fetch(f"{scheduler.secure_url}/jobs", forged)[0] == 403
-    site.install()
+    kubectl("apply", "-k", str(DEPLOY))
+    site.await_policy()
     assert fetch(f"{scheduler.secure_url}/jobs", lasting)[0] == 403
 
 
@@ -132,44 +113,3 @@ def test_a_leader_that_has_left_the_service_of_ready_pods_still_answers(site, mo
 
     assert seen(ada) == "a"
     assert failover.STANDBY in fetch(f"{standby.healthz}/jobs")[1]
-
-
-def test_with_tls_required_all_metrics_need_the_scraper_s_token_and_usage_is_answered(site, tmp_path):
-    site.install(required=True)
-    plane, port = site.plane, site.port()
-    kinds = "ServiceAccount", "ClusterRole", "ClusterRoleBinding"
-    role = site.objects["ClusterRole/vcsched-controllers"] | {"metadata": {"name": "with-tls"}}
-    binding = site.objects["ClusterRoleBinding/vcsched-controllers"] | {"metadata": role["metadata"]}
-    binding["roleRef"] = binding["roleRef"] | role["metadata"]
-    site.apply(role, binding, *(site.objects[f"{kind}/vcsched-history"] for kind in kinds))
-    controllers = Controllers(
-        plane.service_account_kubeconfig(SYSTEM, ACCOUNT),
-        tmp_path / "controllers.log",
-        *site.flags("Deployment/vcsched-controllers"),
-        f"--secure-address=127.0.0.1:{port}",
-        "--leader-elect=false",
-        is_forked=True,
-    )
-    history = History(
-        plane.service_account_kubeconfig(SYSTEM, "vcsched-history"),
-        tmp_path,
-        f"sqlite:///{tmp_path}/history.db",
-        *container(site.objects["Deployment/vcsched-history"])["args"],
-    )
-    (tmp_path / "token").write_text(site.account_token(SYSTEM, OUR_ACCOUNT, "--audience=vcsched-history"))
-    with closing(controllers), closing(history):
-        history.start()
-        controllers.start()
-        urls = f"https://127.0.0.1:{port}", history.secure_url
-        scheduler = site.scheduler(f"--history-url={urls[1]}", f"--history-token-file={tmp_path}/token")
-        site.route("vcsched-tls", scheduler.port)
-        tokens = [site.account_token(SYSTEM, "vcsched-scraper", *each) for each in ([], ["--audience=vcsched"])]
-        tokens += ["", "unknown", site.account_token(SYSTEM, OUR_ACCOUNT)]
-
-        for url in scheduler.secure_url, *urls:
-            assert [fetch(f"{url}/metrics", each)[0] for each in tokens] == [200, 200, 401, 403, 403], url
-        with pytest.raises(urllib.error.HTTPError, match="404"):
-            controllers.get("/metrics")
-        ada = plane.certificate_kubeconfig("ada", "team-a")
-        rows = wait(lambda: json.loads(run(ada, "usage -A --by namespace -o json").stdout)["rows"])
-        assert [row["key"] for row in rows] == [site.a]

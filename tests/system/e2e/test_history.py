@@ -49,12 +49,7 @@ def test_a_reclaim_is_recorded_and_its_beneficiary_named_to_who_may_see_it(clust
     kubectl("-n", home, "create", "role", "ada", "--verb=list", "--resource=podgroups.scheduling.volcano.sh")
     kubectl("-n", home, "create", "rolebinding", "ada", "--role=ada", f"--serviceaccount={home}:ada")
     (tmp_path / "token").write_text(token(SYSTEM, OUR_ACCOUNT, audience))
-    flags = (
-        TLS_PORT,
-        f"--history-url={history.secure_url}",
-        "--history-skip-tls-verify=true",
-        f"--history-token-file={tmp_path}/token",
-    )
+    flags = TLS_PORT, *history.scheduler_flags, f"--history-token-file={tmp_path}/token"
     scheduler = daemon(*flags, configuration=ADMIT_ALL)
     cluster.wait(lambda: runs(cluster, "borrower") == 2)
 

@@ -2,7 +2,6 @@
 
 import json
 import os
-import re
 import subprocess
 import sys
 from pathlib import Path
@@ -31,12 +30,17 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
     scheduler = daemon(TLS_PORT)
     subjects = [{"kind": "ServiceAccount", "name": "user", "namespace": home}]
     rendered = chart(user_access={"grants": [{"namespace": home, "subjects": subjects}]})
-    granted = [obj for name, obj in rendered.items() if re.search("/vcsched-(user|tls|caller)", name)]
+    granted = [obj for name, obj in rendered.items() if name.endswith("/vcsched-user")]
     meta = {"name": "vcsched-tls", "namespace": "volcano-system"}
     granted.append({"apiVersion": "v1", "kind": "Endpoints", "metadata": meta})  # no controller makes it here
     # This is enough for kubectl's port-forward, but not for a WebSocket, so the proxy must still be used.
     forwards = {"apiGroups": [""], "resources": ["pods/portforward"], "verbs": ["create"]}
-    granted = [obj | {"rules": [*obj["rules"], forwards]} if obj["kind"] == "Role" else obj for obj in granted]
+    role, binding = (rendered[f"{kind}/vcsched-user-questions"] for kind in ("Role", "RoleBinding"))
+    own = {"metadata": meta | {"name": "forwards"}}
+    granted += [
+        role | own | {"rules": [forwards]},
+        binding | own | {"roleRef": binding["roleRef"] | {"name": "forwards"}},
+    ]
     (tmp_path / "grant.yaml").write_text(yaml.safe_dump_all(granted))
     kubectl("create", "serviceaccount", "user", "-n", home)
     kubectl("apply", "-f", str(tmp_path / "grant.yaml"))

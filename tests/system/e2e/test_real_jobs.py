@@ -204,7 +204,7 @@ def test_the_history_and_a_dependent_say_who_has_cancelled_a_job_and_why(
 ):
     token = tmp_path / "token"
     token.write_text(kubectl("create", "token", OUR_ACCOUNT, "-n", SYSTEM, f"--audience={AUDIENCE}").stdout.strip())
-    flags = f"--history-url={history.secure_url}", "--history-skip-tls-verify=true", f"--history-token-file={token}"
+    flags = *history.scheduler_flags, f"--history-token-file={token}"
     vcsched = partial(jobs.vcsched, daemon(*flags))
     assert vcsched("submit --name prepare --image none -- true").exit_code == 0
     cluster.wait(lambda: jobs.running("prepare"))

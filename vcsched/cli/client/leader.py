@@ -1,7 +1,7 @@
 """Reaches the leading scheduler through the API server.
 
 A user who may port-forward to the scheduler's pods does so, counts as an administrator, and sees all namespaces. Other
-users go through `service_proxy`, and see only the namespaces in which they may list PodGroups.
+users go through `service_proxy`, and see only the namespaces in which they may list jobs.
 """
 
 import http.client

@@ -27,7 +27,7 @@ _READY_PODS, _ALL_PODS = "https:vcsched-tls:https", "https:vcsched-tls-all:https
 _NO_ENDPOINTS, _UNREACHED = b"no endpoints available", b"error trying to reach service"  # said by the API server
 _STARTING = "no answer yet"
 _TRIES = 12  # the proxy picks a replica at random
-_ASK_FOR_A_GRANT = "ask an administrator to add you to the chart's value user_access"
+_ASK_FOR_ACCESS = "ask an administrator to add you to the chart's value user_access.may_ask"
 
 
 class NoAccessError(click.ClickException):
@@ -87,7 +87,7 @@ class ServiceProxy:
 
     def _refusal(self, error: ApiError) -> tuple[int, str]:
         if error.reason in ("Forbidden", "NotFound"):  # from the API server; the scheduler gives no reason
-            text = f"the scheduler cannot be reached: {error}; {_ASK_FOR_A_GRANT}"
+            text = f"the scheduler cannot be reached: {error}; {_ASK_FOR_ACCESS}"
             raise NoAccessError(printable(text)) from None
         if error.reason == "Connection" and error.sent:  # the replica ended while it answered
             return 502, error.message
@@ -112,5 +112,5 @@ class ServiceProxy:
                 if error.status not in (403, 404):
                     raise
                 text = f"you may not ask a scheduler in namespace {self._home}: {error}"
-                raise NoAccessError(printable(f"{text}; if it runs there, {_ASK_FOR_A_GRANT}")) from None
+                raise NoAccessError(printable(f"{text}; if it runs there, {_ASK_FOR_ACCESS}")) from None
         return str(issued["status"]["token"])

@@ -49,7 +49,8 @@ def controllers_arguments(kubeconfig: Path) -> list[str]:
 
 
 def _local_flags(kubeconfig: Path) -> list[str]:
-    return [f"--kubeconfig={kubeconfig}", f"--healthz-address={_ANY_PORT}", f"--listen-address={_ANY_PORT}"]
+    addresses = f"--healthz-address={_ANY_PORT}", f"--listen-address={_ANY_PORT}", "--secure-address="
+    return [f"--kubeconfig={kubeconfig}", *addresses]
 
 
 class Program:

@@ -72,7 +72,7 @@ class Asker:
             return await trial()
 
     async def listable(self, token: str, namespaces: Collection[str]) -> Collection[str] | None:
-        """Return the namespaces among `namespaces` in which a token may list PodGroups.
+        """Return the namespaces among `namespaces` in which a token may list jobs.
 
         Return None if the token may list them cluster-wide.
         """

@@ -3,7 +3,7 @@
 The session thread is not involved. A slow history thus cannot delay scheduling, and a standby replica can answer too.
 """
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -14,6 +14,7 @@ import msgspec
 from vcsched.daemon.http.questions import Refused, in_json, sight_of
 from vcsched.daemon.http.server import Asked, Route
 from vcsched.daemon.http.sight import Listable, Sights
+from vcsched.kube.certificates import fingerprint
 
 TIMEOUT = aiohttp.ClientTimeout(total=45.0, connect=3.0)
 _ADDITION_TIMEOUT = aiohttp.ClientTimeout(total=2.0)  # `jobs` and `explain` go on without the load of GPUs
@@ -23,16 +24,18 @@ MOST_WAITING = 16
 Further ones are refused, so that a stalled history cannot use up the scheduler's connections.
 """
 _OFF = "job history is off: the scheduler has no --history-url, which the chart sets with custom.history_enable"
+_OTHER_CERTIFICATE = "has another certificate than the scheduler; give both the same one, and restart them"
 
 
 class HistoryProxy:
     """Forwards `/history` requests to the history process.
 
-    `token_file` is read for each request, because the kubelet renews the token.
+    `token_file` is read for each request, because the kubelet renews the token. `certificate` returns the scheduler's
+    own certificate, which the history must present too. If it returns b"", the system's authorities verify the history.
     """
 
-    def __init__(self, url: str, token_file: str, listable: Listable, verifies: bool = True) -> None:
-        self._verifies = verifies
+    def __init__(self, url: str, token_file: str, listable: Listable, certificate: Callable[[], bytes] = bytes) -> None:
+        self._certificate = certificate
         self._url = url.rstrip("/")
         self._token_file = token_file
         self._see = Sights(listable, self._namespaces).of
@@ -71,9 +74,11 @@ class HistoryProxy:
                 headers={"Authorization": f"Bearer {token}"} if token else {},
                 allow_redirects=False,
                 timeout=_ADDITION_TIMEOUT if name == "gpus" else TIMEOUT,
-                ssl=self._verifies,
+                ssl=aiohttp.Fingerprint(fingerprint(pem)) if (pem := self._certificate()) else True,
             ) as reply:
                 body = await reply.read()
+        except aiohttp.ServerFingerprintMismatch:
+            raise Refused(f"the history is unavailable: {self._url} {_OTHER_CERTIFICATE}", 503) from None
         except aiohttp.ClientConnectorError as error:
             raise Refused(f"the history is unavailable: no connection to {self._url}: {error.os_error}", 503) from None
         except (aiohttp.ClientError, OSError) as error:

@@ -7,7 +7,7 @@
 - `/record`: starts a recording.
 
 Anybody may ask from this machine or pod, which includes `kubectl port-forward`. Other callers need a token. They see a
-job if the token may list the job's PodGroup. Other jobs appear only in totals (see the module `sight`).
+job if the token may list the jobs of its namespace. Other jobs appear only in totals (see the module `sight`).
 """
 
 from collections.abc import Awaitable, Callable, Mapping
@@ -178,7 +178,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
 
     async def record(asked: Asked) -> Any:
         if (await sight_of(asked, "", see)).hidden:
-            raise Refused("you may not list the PodGroups of all namespaces, which a recording has", 403)
+            raise Refused("you may not list the jobs of all namespaces, which a recording has", 403)
         if asked.is_browser_get:  # a link or a prefetch must not start one
             raise Refused("a recording is started with POST, or with `vcsched record`", 405)
         seconds = asked.query.get("seconds", "")
@@ -294,7 +294,7 @@ def _namespace(kind: str, key: str) -> str | None:
 async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
     """Return which namespaces the caller of a request may see, or raise `Refused`.
 
-    A remote caller must be allowed to list PodGroups in `namespace`. If `namespace` is "", the caller must be allowed
+    A remote caller must be allowed to list jobs in `namespace`. If `namespace` is "", the caller must be allowed
     that in at least one namespace. Only the namespaces that have jobs are checked, plus one that the client may name in
     the query parameter `own`.
     """
@@ -314,5 +314,5 @@ async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
         raise Refused(str(error) or _NO_ANSWER, 503) from None
     if sight is None or (namespace and namespace in sight.hidden):
         where = f"namespace {namespace}" if namespace else "any namespace that has some, nor of your context's"
-        raise Refused(f"you may not list the PodGroups of {where}", 403)
+        raise Refused(f"you may not list the jobs of {where}", 403)
     return sight

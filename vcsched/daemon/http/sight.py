@@ -1,4 +1,4 @@
-"""Decides which jobs a caller may see: those whose PodGroups the caller may list.
+"""Decides which jobs a caller may see: those of the namespaces in which the caller may list jobs.
 
 Other jobs count in totals, but are not named. The hidden namespaces are passed to the code that builds the answer
 (`answers.questions.names.shown`), which leaves the names out. Nothing is censored afterwards.
@@ -29,7 +29,7 @@ class AllBut:
 class Sight(NamedTuple):
     """What a caller may see.
 
-    Answers do not name the jobs in the `hidden` namespaces. `hidden` is empty if the caller may list PodGroups
+    Answers do not name the jobs in the `hidden` namespaces. `hidden` is empty if the caller may list jobs
     cluster-wide.
     """
 
@@ -40,7 +40,7 @@ See = Callable[[str, str], Awaitable[Sight | None]]
 """Takes a token and the namespace of a question, and returns what the token may see, or None if that is nothing."""
 
 Listable = Callable[[str, Collection[str]], Awaitable[Collection[str] | None]]
-"""Takes a token and namespaces, and returns those in which the token may list PodGroups, or None for all namespaces."""
+"""Takes a token and namespaces, and returns those in which the token may list jobs, or None for all namespaces."""
 
 
 class Sights:

@@ -65,10 +65,9 @@ class Options:
     page_address: str
     history_url: str
     history_token_file: str
-    history_skip_tls_verify: bool = False
     secure_address: str = ""
     secure_cert_dir: str = ""
-    secure_only: bool = False
+    secure_secret: str = ""
     caller_namespace: str = ""
     enable_metrics: bool
     enable_pprof: bool
@@ -147,16 +146,15 @@ FLAGS: tuple[Flag, ...] = (
     Flag("resync-period", DURATION, 0.0, "accepted, watches need no resync"),
     Flag("default-queue", STRING, "default", "queue of PodGroups that name none; created at startup"),
     Flag("version", BOOL, False, "print the version and exit"),
-    Flag("listen-address", STRING, ":8080", "address of /metrics and /debug/pprof"),
+    Flag("listen-address", STRING, ":8080", "address of /metrics and /debug/pprof, without TLS or token"),
     Flag("healthz-address", STRING, ":11251", "address of /healthz"),
     Flag("enable-healthz", BOOL, False, "serve /healthz and /readyz"),
     Flag("page-address", STRING, "", "address of the web page; off by default"),
     Flag("history-url", STRING, "", "URL of `vcsched history`, to which /history is forwarded"),
     Flag("history-token-file", STRING, "", "file with a token for the audience vcsched-history"),
-    Flag("history-skip-tls-verify", BOOL, False, "accept any certificate from an https --history-url"),
     Flag("secure-address", STRING, "", "address of questions, page and metrics over TLS, for callers with a token"),
-    Flag("secure-cert-dir", STRING, "", "folder with its tls.crt and tls.key; default: a self-signed certificate"),
-    Flag("secure-only", BOOL, False, "serve --listen-address only to this machine and port-forwards"),
+    Flag("secure-cert-dir", STRING, "", "folder with its tls.crt and tls.key; an https history must have the same"),
+    Flag("secure-secret", STRING, "", "or else NAMESPACE/NAME of a Secret with them, which is filled if it is empty"),
     Flag("caller-namespace", STRING, "", "namespace of the ServiceAccount vcsched-caller, whose tokens name a user"),
     Flag("enable-metrics", BOOL, False, "serve /metrics"),
     Flag("enable-pprof", BOOL, False, "serve /debug/pprof"),

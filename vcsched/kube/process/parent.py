@@ -86,13 +86,18 @@ class IOProcess:
         return body
 
     def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
-        """Return the namespaces among `namespaces` in which the owner of `token` may list PodGroups.
+        """Return the namespaces among `namespaces` in which the owner of `token` may list jobs.
 
         Return None if the owner may list them cluster-wide. For `caller_namespace`, see `reviews.listable`. Raises
         `ApiError` or TimeoutError.
         """
         allowed: list[str] | None = self._ask("listable", token, tuple(namespaces), caller_namespace).result(_ANSWER_S)
         return allowed
+
+    def certificate(self, secret: str) -> bytes:
+        """Return the certificate and key in a Secret, as `certificates.from_secret` does."""
+        pem: bytes = self._ask("certificate", secret).result()
+        return pem
 
     def may_scrape(self, token: str) -> bool:
         """Return whether the owner of a token may get /metrics. Raises `ApiError`, TimeoutError."""

@@ -1,0 +1,1 @@
+../../controllers/commands-policy.yaml

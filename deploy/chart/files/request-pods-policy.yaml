@@ -1,0 +1,1 @@
+../../request-pods-policy.yaml

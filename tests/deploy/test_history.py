@@ -23,7 +23,10 @@ def test_one_replica_is_recreated_and_only_reads_the_cluster():
 
     assert (spec["replicas"], spec["strategy"]) == (1, {"type": "Recreate"})
     assert own < rights(objects["ClusterRole/vcsched-scheduler"])
-    assert {resource for _, resource, verb, _ in own if verb not in ("list", "watch")} == {"tokenreviews"}
+    assert {resource for _, resource, verb, _ in own if verb not in ("list", "watch")} == {
+        "tokenreviews",
+        "subjectaccessreviews",
+    }
 
 
 def test_the_history_may_delete_jobs_only_when_it_is_told_to():

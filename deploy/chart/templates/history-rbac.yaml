@@ -8,9 +8,7 @@ It may delete jobs only if it is told to, and mark idle pods only if it has a Pr
 {{- end }}
 {{- $verbs := list "list" "watch" }}
 {{- $rules := list (dict "apiGroups" (list "authentication.k8s.io") "resources" (list "tokenreviews") "verbs" (list "create")) }}
-{{- if include "vcsched.hasTls" . }}
 {{- $rules = append $rules (dict "apiGroups" (list "authorization.k8s.io") "resources" (list "subjectaccessreviews") "verbs" (list "create")) }}
-{{- end }}
 {{- range .Values.custom.scheduler_workload_kinds }}
 {{- $rules = append $rules (dict "apiGroups" (list (dir .apiVersion)) "resources" (list .plural) "verbs" $verbs) }}
 {{- end }}

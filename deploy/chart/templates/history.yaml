@@ -39,10 +39,10 @@ spec:
           args:
             - --address=:11252
             - --reader=system:serviceaccount:{{ .Release.Namespace }}:{{ .Release.Name }}-scheduler
-            {{- if and $custom.history_metrics_enable (not .Values.tls.required) }}
-            - --listen-address=:8081
+            {{- if $custom.history_metrics_enable }}
+            - --listen-address={{ include "vcsched.plainHost" $this }}:8081
             {{- end }}
-            {{- include "vcsched.tlsFlags" . | nindent 12 }}
+            {{- include "vcsched.tlsFlags" $this | nindent 12 }}
             {{- if not (or $claim $custom.history_database_secret) }}
             - --temporary-storage
             {{- end }}
@@ -90,10 +90,7 @@ spec:
             {{- end }}
           {{- end }}
           ports:
-            {{- if not .Values.tls.required }}
-            - { name: metrics, containerPort: 8081 }
-            {{- end }}
-            - { name: https, containerPort: 11253 }
+            {{- include "vcsched.metricsPorts" (dict "root" . "port" 8081) | trim | nindent 12 }}
             - { name: healthz, containerPort: 11252 }
           volumeMounts:
             - { name: {{ empty $claim | ternary "scratch" "data" }}, mountPath: /data }

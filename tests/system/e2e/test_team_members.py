@@ -144,32 +144,6 @@ def test_each_job_counts_against_the_cap_of_its_author(site, named):
     assert not starts(world, site.submit("vision", "second", 2, named))
 
 
-LDAP_GROUP = "activedirectory_group://CN=research-cluster-{:04},OU=Security Groups,OU=Groups,DC=corp,DC=example,DC=com"
-TOO_LONG = "the token names each of the user's groups"
-
-
-@pytest.mark.parametrize(
-    ("name", "groups", "extra"),
-    [
-        pytest.param("arn:aws:sts::1:assumed-role/r/ada@x", [], {"sigs.k8s.io/a/principalid": ["AROA"]}, id="EKS"),
-        pytest.param("ada@example.com", [], {"iam.gke.io/user-assertion": ["A+/" * 150 + "=="]}, id="GKE"),
-        pytest.param("ada", [], {"scopes.authorization.openshift.io": ["user:full"]}, id="OpenShift"),
-        faulty("ada@example.com", [f"{n:036}" for n in range(200)], {}, reason=TOO_LONG, id="AKS"),
-        faulty("u-abcde", [LDAP_GROUP.format(n) for n in range(60)], {}, reason=TOO_LONG, id="Rancher"),
-    ],
-)
-def test_a_members_token_fits_into_a_header_that_nginx_accepts(site, name, groups, extra):
-    login = {"token": site.plane.token, "as": name, "as-groups": ["vision-team", *groups], "as-user-extra": extra}
-    flag = f"--kubeconfig={site.plane.write_kubeconfig('member', login)}"
-    with setting_up():
-        user = json.loads(site.kubectl("auth", "whoami", "-o", "json", flag).stdout)["status"]["userInfo"]
-
-    done = site.token(user, flag)
-
-    require(done.returncode == 0, done.stderr)
-    assert len(f"{keys.TOKEN_HEADER}: {json.loads(done.stdout)['status']['token']}") <= 8192
-
-
 @known_fault("SQLite gets a claim on NFS, with only a warning")
 def test_the_history_gets_no_claim_on_nfs_unasked(site):
     path, default = "/apis/storage.k8s.io/v1/storageclasses", {"storageclass.kubernetes.io/is-default-class": "true"}

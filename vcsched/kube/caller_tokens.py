@@ -20,6 +20,9 @@ It is in the scheduler's namespace, so that only administrators can run a pod th
 AUDIENCE = "vcsched"
 LIFETIME_S = 600
 """The lifetime of a caller token. It is the shortest that the API server grants."""
+IN_BODY = "in-body"
+"""The value of the token's header that says that the token is the first line of the request's body."""
+_MOST_IN_HEADER = 8000  # nginx refuses a header above 8 KiB
 
 User = Mapping[str, Any]
 """The API's UserInfo: `username`, `uid`, `groups` and `extra`."""
@@ -65,6 +68,22 @@ def token_request(namespace: str, user: User) -> tuple[str, dict[str, Any]]:
     spec = {"audiences": [AUDIENCE, *(f"{AUDIENCE}:{field}" for field in fields)], "expirationSeconds": LIFETIME_S}
     path = f"/api/v1/namespaces/{namespace}/serviceaccounts/{ACCOUNT}/token"
     return path, {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec}
+
+
+def packed(token: str, body: bytes) -> tuple[str, bytes]:
+    """Return the value of the token's header and the body, for a request through the API server's proxy.
+
+    A token lists all groups of its user. If that makes it too long for a header, it goes into the body.
+    """
+    return (token, body) if len(token) <= _MOST_IN_HEADER else (IN_BODY, f"{token}\n".encode() + body)
+
+
+def unpacked(header: str, body: str) -> tuple[str, str]:
+    """Return the token and the body that were given to `packed`."""
+    if header != IN_BODY:
+        return header, body
+    token, _, rest = body.partition("\n")
+    return token, rest
 
 
 def named_user(audiences: Iterable[str]) -> User:

@@ -13,7 +13,7 @@ from tests.support.controlplane.kubectl import kubectl, wait_for_crds
 from tests.support.controlplane.launch import ControlPlane, ports_of, reserve_ports
 from tests.support.controlplane.tunnel import tunnel
 from tests.support.deploy.chart_parts import MONITORING, container
-from tests.support.deploy.rendering import CHART, chart
+from tests.support.deploy.rendering import CHART, DEPLOY, chart
 from tests.support.e2e.api import Api
 from tests.support.e2e.cluster import SYSTEM, Cluster
 from tests.support.e2e.controllers import Controllers, wait
@@ -22,10 +22,13 @@ from tests.support.e2e.kubelet import Kubelet
 from tests.support.history.process import History
 from tests.support.programs import program
 from tests.system.e2e.credentials import Site, fetch, on_page, run
+from vcsched.kube.http.client import Client
+from vcsched.kube.keys import TOKEN_HEADER
 
 pytestmark = pytest.mark.controlplane
 
 COMPONENTS = "scheduler", "controllers", "history"
+EXAMPLE = DEPLOY.parent / "examples/job.yaml"
 
 
 class Installed(Site):
@@ -191,3 +194,34 @@ def test_the_scheduler_asks_no_history_that_has_another_certificate(site, tmp_pa
     status, text = fetch(f"{scheduler.healthz}/history/jobs")
 
     assert (status, "another certificate" in text) == (503, True)
+
+
+LDAP_GROUP = "activedirectory_group://CN=research-cluster-{:04},OU=Security Groups,OU=Groups,DC=corp,DC=example,DC=com"
+
+
+@pytest.mark.parametrize(
+    ("name", "groups", "extra"),
+    [
+        pytest.param("arn:aws:sts::1:assumed-role/r/ada@x", [], {"sigs.k8s.io/a/principalid": ["AROA"]}, id="EKS"),
+        pytest.param("ada@example.com", [], {"iam.gke.io/user-assertion": ["A+/" * 150 + "=="]}, id="GKE"),
+        pytest.param("ada", [], {"scopes.authorization.openshift.io": ["user:full"]}, id="OpenShift"),
+        pytest.param("ada@example.com", [f"{n:036}" for n in range(200)], {}, id="AKS"),
+        pytest.param("u-abcde", [LDAP_GROUP.format(n) for n in range(60)], {}, id="Rancher"),
+        pytest.param("u-abcde", [LDAP_GROUP.format(n) for n in range(600)], {}, id="600 groups"),
+    ],
+)
+def test_a_member_s_question_has_only_headers_that_nginx_accepts(site, monkeypatch, name, groups, extra):
+    async def measured(client, *arguments):
+        headers.extend(f"{key}: {value}" for key, value in client.login.impersonation if key == TOKEN_HEADER)
+        return await request(client, *arguments)
+
+    site.lets_list({"kind": "Group", "name": "members"}, site.a)
+    login = {"token": site.plane.token, "as": name, "as-groups": [*groups, "members"], "as-user-extra": extra}
+    member, headers, request = site.plane.write_kubeconfig("member", login), [], Client.request
+    monkeypatch.setattr(Client, "request", measured)
+
+    listed, planned = run(member, "jobs -A -o json"), run(member, f"plan -n {site.a} -o json -f", str(EXAMPLE))
+
+    assert [job["name"] for job in json.loads(listed.stdout)["jobs"]] == ["a"]
+    assert "train" in planned.stdout, planned.output  # a question with a body of its own
+    assert max(map(len, headers)) <= 8192

@@ -55,13 +55,15 @@ class ServiceProxy:
 
         If no leader answers, return the answer of a standby or of the proxy itself. Raises `click.ClickException`.
         """
-        token = self._given or self._token()
+        token, body = caller_tokens.packed(self._given or self._token(), request.body or b"")
+        if token == caller_tokens.IN_BODY:
+            request = request._replace(method="POST", body=body)
         answer = self._ask(_READY_PODS, token, request)
         if answer[0] == 503 and answer[1].startswith((STANDBY.encode(), _NO_ENDPOINTS)):
             with suppress(NoAccessError):  # the chart of 0.5.0 has no such Service
-                status, body = self._ask(_ALL_PODS, token, request)
-                if not body.startswith((_NO_ENDPOINTS, _UNREACHED)):
-                    return status, body
+                status, text = self._ask(_ALL_PODS, token, request)
+                if not text.startswith((_NO_ENDPOINTS, _UNREACHED)):
+                    return status, text
         return answer
 
     def _ask(self, service: str, token: str, request: Request) -> Answer:

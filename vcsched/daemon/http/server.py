@@ -17,6 +17,7 @@ from typing import NamedTuple
 from aiohttp import web
 
 from vcsched.daemon.http.connections import HEAD_S, Connections, Seldom
+from vcsched.kube.caller_tokens import unpacked
 from vcsched.kube.keys import TOKEN_HEADER
 from vcsched.kube.serving import bearer_token
 
@@ -209,12 +210,13 @@ def _asked(request: web.Request, transport: asyncio.Transport, body: str) -> Ask
     peer = transport.get_extra_info("peername")
     is_near = not isinstance(peer, tuple) or ip_address(peer[0].partition("%")[0]).is_loopback
     proxied = request.headers.get(TOKEN_HEADER, "").strip()
+    token, body = unpacked(proxied, body)
     is_local = is_near and not proxied and not _is_from_a_website(request)
     is_browser = any(name in request.headers for name in ("Origin", "Referer", "Sec-Fetch-Site"))
     return Asked(
         request.query,
         is_local,
-        proxied or bearer_token(request),
+        token or bearer_token(request),
         body,
         request.headers.get("Accept", ""),
         _is_cross_origin(request),

@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from tests.cli.issued_token import ISSUED
 from tests.support.stub_server import serving
-from vcsched.cli.client import failover
+from vcsched.cli.client import asking, failover
 from vcsched.cli.main import main
 from vcsched.kube.keys import TOKEN_HEADER
 from vcsched.kube.serving import tls_context
@@ -125,3 +125,18 @@ def test_without_a_leader_the_error_is_the_most_precise_one(api, of_all, said):
     done = api.jobs(VCSCHED_RETRY_SECONDS="0")
 
     assert (done.exit_code, said in done.stderr) == (1, True)
+
+
+@pytest.mark.parametrize(("kubeconfig", "expected"), [("whole", (0, 1, 0)), ("broken", (1, 0, 0)), ("none", (0, 0, 1))])
+def test_a_scheduler_on_this_machine_is_asked_only_without_a_kubeconfig(api, monkeypatch, kubeconfig, expected):
+    if kubeconfig == "broken":
+        api.kubeconfig.write_text("[")
+    if kubeconfig == "none":
+        api.kubeconfig.unlink()
+    locally = []
+
+    with serving(lambda path, *_: locally.append(path) or {"jobs": []}) as url:
+        monkeypatch.setattr(asking, "LOCAL", url)
+        done = CliRunner().invoke(main, ["jobs"], env={"KUBECONFIG": str(api.kubeconfig), "VCSCHED_DAEMON": None})
+
+    assert (done.exit_code, len(api.proxied), len([each for each in locally if each.startswith("/jobs")])) == expected

@@ -58,7 +58,7 @@ DAEMON = together(
         default="",
         envvar="VCSCHED_DAEMON",
         help="URL of a scheduler's --healthz-address on this machine, or of its --secure-address. By default "
-        "127.0.0.1:11251, or the leader in the cluster.",
+        "the leader in the kubeconfig's cluster.",
     ),
     click.option(
         "--token",
@@ -106,8 +106,8 @@ def namespace_or_default(namespace: str, daemon: str) -> str:
 def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str = "", method: str | None = None) -> Any:
     """Send a question to the scheduler's HTTP API at `path`, and return the decoded JSON answer.
 
-    `daemon` and `token` are the values of `--daemon` and `--token`. If `daemon` is "", the scheduler is looked for on
-    this machine and then in the kubeconfig's cluster.
+    `daemon` and `token` are the values of `--daemon` and `--token`. If `daemon` is "", the scheduler is looked for in
+    the kubeconfig's cluster.
 
     Raises a `ClickException` whose message tells the user what to do next. The exit status is 2 for an invalid request.
     """
@@ -135,21 +135,18 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
 def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
     """Find a scheduler, send it a request, and return the status and body of the answer.
 
-    A scheduler or simulator on this machine is tried first, and then the leader in the kubeconfig's cluster. If an
-    option such as `--context` is given, or the command runs as a kubectl plugin, the cluster comes first.
+    The leader in the kubeconfig's cluster is asked. Whatever listens on this machine may belong to any cluster, so it
+    is asked only if there is no kubeconfig, or if its cluster is on this machine and has no scheduler pod.
     """
-    ctx = click.get_current_context(silent=True)
-    is_plugin = ctx is not None and ctx.command_path.startswith("kubectl ")
-    is_named = bool(is_plugin or kubectl_flags())
-    if not is_named and _listens(LOCAL):
-        return _direct(LOCAL, token, method, target, data)
     from vcsched.cli.client import cluster, leader  # slow to import
+    from vcsched.kube.http import kubeconfig
 
+    if not (kubectl_flags() or kubeconfig.existing(kubeconfig.default_paths())) and _listens(LOCAL):
+        return _direct(LOCAL, token, method, target, data)
     try:
         login = cluster.log_in()
     except LoginError as error:
-        local = "" if is_named else f"no scheduler answers at {LOCAL}, and "
-        raise click.ClickException(printable(f"{local}{error}; give --kubeconfig or --daemon")) from None
+        raise click.ClickException(printable(f"{error}; give --kubeconfig or --daemon")) from None
     try:
         return leader.send(login, token, Request(method, target, data, TIMEOUT_S))
     except leader.NoSchedulerError:

@@ -92,14 +92,18 @@ def default_paths() -> str:
     return os.environ.get("KUBECONFIG") or "~/.kube/config"
 
 
+def existing(paths: str) -> list[Path]:
+    """Return those files of a list like that in `KUBECONFIG` that exist."""
+    return [path for name in paths.split(os.pathsep) if name and (path := Path(name).expanduser().absolute()).exists()]
+
+
 def select(paths: str, context: str = "") -> Selection:
     """Read a kubeconfig, and return the cluster and user of `context`, or by default of the current context.
 
     `paths` is one file, or a list of files as in `KUBECONFIG`. Missing files are skipped. If several files set
     `current-context` or define the same name, the first file wins. Raises `LoginError`.
     """
-    named = [Path(path).expanduser().absolute() for path in paths.split(os.pathsep) if path]
-    files = [(path.parent, _read(path)) for path in named if path.exists()]
+    files = [(path.parent, _read(path)) for path in existing(paths)]
     if not files:
         raise LoginError("there is no such file")
     context = context or next((str(file["current-context"]) for _, file in files if file.get("current-context")), "")

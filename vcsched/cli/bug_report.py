@@ -16,7 +16,7 @@ from vcsched.cli.client import leader
 from vcsched.cli.client.cluster import Cluster, connected, log_in
 from vcsched.cli.client.failover import Request
 from vcsched.cli.client.options import CLUSTER, SCHEDULER_NAMESPACE, checked_name, given
-from vcsched.cli.text.redaction import redacted, secrets_in
+from vcsched.cli.text.known_safe import KnownSafe
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login
 from vcsched.kube.keys import APPLICATION
@@ -25,7 +25,13 @@ from vcsched.kube.workloads.outline import Obj, at, items, mapping
 
 LOG_LINES = 20_000
 _WAIT_S = 90.0
-_OF_CONTAINERS = ("name", "image", "command", "args", "resources")
+_OF_CONTAINERS = ("name", "image", "resources")
+_OF_STATUS = frozenset((
+    "phase", "reason", "conditions", "type", "status", "lastTransitionTime", "containerStatuses",
+    "initContainerStatuses", "name", "imageID", "ready", "restartCount", "state", "lastState", "waiting", "running",
+    "terminated", "exitCode", "signal", "startedAt", "finishedAt",
+))  # fmt: skip
+_OF_EVENTS = ("type", "reason", "count", "firstTimestamp", "lastTimestamp", "eventTime")
 _PROGRAMS = ("scheduler", "controllers", "history")
 
 Part = tuple[str, Callable[[], bytes]]
@@ -40,7 +46,7 @@ Part = tuple[str, Callable[[], bytes]]
 def bug_report(path: str | None, no_dump: bool) -> None:
     """Collect versions, configuration, logs, metrics and a dump of the cluster state in one archive.
 
-    It has no Secret and no environment variable. What cannot be collected is listed in missing.txt.
+    It has only values that are known to be no secret. What cannot be collected is listed in missing.txt.
     """
     home = checked_name(given("scheduler_namespace") or "volcano-system", "namespace")
     path = path or time.strftime("vcsched-report-%Y%m%d-%H%M%S.tar.gz")
@@ -54,13 +60,11 @@ def bug_report(path: str | None, no_dump: bool) -> None:
         pods = [pod for pod in items(cluster.request("GET", f"/api/v1/namespaces/{home}/pods"), "items") if _own(pod)]
         if not pods:
             raise click.ClickException(f"namespace {home} has no pod of vcsched; give --scheduler-namespace")
-        files, missing = _fetched(_texts(cluster, home, pods))
-    secrets = {each for name, data in files.items() if name.startswith("configuration/") for each in secrets_in(data)}
-    files = {name: redacted(data, secrets) for name, data in files.items()}
+        files, missing = _fetched(_texts(cluster, home, pods, safe := KnownSafe()))
     if not no_dump:
         dump, failures = _fetched(iter([("dump.json.gz", partial(_dump, login, home))]))
         files, missing = files | dump, missing + failures
-    _write(path, files | {"missing.txt": redacted("".join(missing).encode(), secrets)})
+    _write(path, files | {"missing.txt": safe.message("".join(missing)).encode()})
     click.echo(f"wrote {printable(path)}; it names nodes, namespaces and jobs, so read it before you publish it")
     if missing:
         click.echo(f"Warning: missing.txt lists what could not be collected ({len(missing)})", err=True)
@@ -91,38 +95,68 @@ def _fetched(parts: Iterator[Part]) -> tuple[dict[str, bytes], list[str]]:
     return files, missing
 
 
-def _texts(cluster: Cluster, home: str, pods: list[Obj]) -> Iterator[Part]:
+def _texts(cluster: Cluster, home: str, pods: list[Obj], safe: KnownSafe) -> Iterator[Part]:
+    """Yield the files other than the dump. Flags and configurations come before the texts that may quote them."""
+
     def get(path: str, **query: str | int) -> bytes:
         return cluster.run(cluster.client.get(f"/api/v1/namespaces/{home}/{path}", query, _WAIT_S))
 
     def configuration(name: str) -> bytes:
         data = mapping(json.loads(get(f"configmaps/{name}")), "data")
-        return "".join(f"# {key}\n{text}\n" for key, text in data.items()).encode()
+        return "".join(f"# {key}\n{safe.configuration(text)}\n" for key, text in data.items()).encode()
+
+    def events() -> bytes:
+        return _json([_event(each, pods, safe) for each in items(json.loads(get("events")), "items")])
+
+    def logged(pod: str, container: str, **query: str) -> bytes:
+        text = get(f"pods/{pod}/log", container=container, tailLines=LOG_LINES, **query)
+        return safe.log(text.decode(errors="replace")).encode()
 
     images = sorted({each["image"] for pod in pods for each in items(pod, "spec.containers")})
     versions = {"command": str(built()), "images": images}
     yield "versions.json", lambda: _json(versions | {"kubernetes": cluster.request("GET", "/version")})
-    yield "pods.json", lambda: _json([_outline(pod) for pod in pods])
-    yield "events.json", lambda: _json(items(json.loads(get("events")), "items"))
+    yield "pods.json", lambda: _json([_outline(pod, safe) for pod in pods])
     for name in sorted({name for pod in pods for name in _config_maps(pod)}):
         yield f"configuration/{name}.yaml", partial(configuration, name)
+    yield "events.json", events
     for pod in pods:
         name, container = pod["metadata"]["name"], _own(pod) or {}
-        log = partial(get, f"pods/{name}/log", container=container["name"], tailLines=LOG_LINES)
+        log = partial(logged, name, container["name"])
         yield f"logs/{name}.log", log
         if any(each.get("restartCount") for each in items(pod, "status.containerStatuses")):
             yield f"logs/{name}.previous.log", partial(log, previous="true")
         yield f"metrics/{name}.txt", partial(_metrics, cluster.client.login, pod, container)
 
 
-def _outline(pod: Obj) -> Obj:
+def _outline(pod: Obj, safe: KnownSafe) -> Obj:
     """Return those fields of a pod that are known to hold no secret.
 
-    Annotations are left out, because they can contain a copy of the pod's environment variables.
+    Annotations can contain a copy of the pod's environment variables, and a status message the end of its log. The
+    command lines of sidecars are unknown.
     """
-    containers = [{key: each[key] for key in _OF_CONTAINERS if key in each} for each in items(pod, "spec.containers")]
+    containers = []
+    for each in items(pod, "spec.containers"):
+        line = {key: safe.arguments(each[key]) for key in ("command", "args") if key in each and each is _own(pod)}
+        containers.append({key: each[key] for key in _OF_CONTAINERS if key in each} | line)
     meta = {"name": at(pod, "metadata.name"), "created": at(pod, "metadata.creationTimestamp")}
-    return meta | {"node": at(pod, "spec.nodeName"), "containers": containers, "status": pod.get("status")}
+    return meta | {"node": at(pod, "spec.nodeName"), "containers": containers, "status": _status(pod.get("status"))}
+
+
+def _status(value: Any) -> Any:
+    """Return a pod's status, or a part of it, with only the fields in `_OF_STATUS`."""
+    if isinstance(value, dict):
+        return {key: _status(each) for key, each in value.items() if key in _OF_STATUS}
+    return [_status(each) for each in value] if isinstance(value, list) else value
+
+
+def _event(event: Obj, pods: list[Obj], safe: KnownSafe) -> Obj:
+    """Return an event's reason, time and object, and its message if it is about one of the pods or their owners."""
+    kind, name = at(event, "involvedObject.kind"), at(event, "involvedObject.name")
+    is_ours = kind in ("Pod", "ReplicaSet", "Deployment") and any(
+        f"{at(pod, 'metadata.name')}-".startswith(f"{name}-") for pod in pods
+    )
+    message = {"message": safe.message(event.get("message", ""))} if is_ours else {}
+    return {"object": f"{kind}/{name}"} | {key: event[key] for key in _OF_EVENTS if key in event} | message
 
 
 def _config_maps(pod: Obj) -> Iterator[str]:

@@ -163,10 +163,15 @@ def test_a_bug_report_has_all_parts_and_no_secret(plane, api, tmp_path, monkeypa
         status = {"addresses": [{"type": "InternalIP", "address": "127.0.0.1"}]}
         status["daemonEndpoints"] = {"kubeletEndpoint": {"Port": urlsplit(kubelet).port}}
         plane.request("POST", kinds.NODE.path(), {"metadata": {"name": "n"}, "status": status})
+        crashed = {"name": "scheduler", "lastState": {"terminated": {"exitCode": 1, "message": f"{SECRET}-6"}}}
+        running = {"phase": "Running", "containerStatuses": [crashed]}
+        about = {"kind": "Pod", "namespace": HOME, "name": "foreign"}
+        event = {"metadata": {"name": "e"}, "involvedObject": about, "reason": "Failed", "message": f"{SECRET}-7"}
+        plane.request("POST", f"/api/v1/namespaces/{HOME}/events", event)
         for name, node in ("leader", "n"), ("lost", "gone"):
             meta, spec = template["metadata"] | {"name": name}, template["spec"] | {"nodeName": node}
             pod = plane.request("POST", kinds.POD.path(HOME), {"metadata": meta, "spec": spec})
-            plane.request("PUT", kinds.POD.path(HOME, name, "status"), pod | {"status": {"phase": "Running"}})
+            plane.request("PUT", kinds.POD.path(HOME, name, "status"), pod | {"status": running})
         ports = {("leader", 8080): daemon.metrics_url, ("leader", 11251): daemon.healthz}
 
         def forward(_login, _namespace, pod, port, _timeout_s):

@@ -1,1 +1,1 @@
-"""Text helpers that several commands share: tables, durations, warnings, redaction, and reading the user's files."""
+"""Text helpers that several commands share: tables, durations, warnings, safe excerpts, and the user's files."""

@@ -221,6 +221,7 @@ def test_a_swap_from_volcano_derives_no_gangs(tmp_path):
     migrated("-f", HERE / "volcano.yaml", "--out", tmp_path)
 
     assert yaml.safe_load((tmp_path / "values.yaml").read_text())["custom"]["scheduler_gangs_from"] == []
+    assert yaml.safe_load((tmp_path / "values.yaml").read_text())["custom"]["plain_metrics_enable"] is True
 
 
 def test_files_are_written_and_not_overwritten(tmp_path):

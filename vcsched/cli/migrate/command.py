@@ -16,6 +16,10 @@ from vcsched.cli.text.user_files import CHART_CONFIGURATION
 
 _SYSTEMS = {"volcano": volcano, "kueue": kueue, "kai": kai, "yunikorn": yunikorn}
 _NAMED = 3  # objects that a table names for one difference
+_AS_UNDER_VOLCANO = """\
+  scheduler_gangs_from: [] # as under Volcano; without this line, Jobs and JobSets are gangs
+  plain_metrics_enable: true # as under Volcano, any pod can read all job names; otherwise scrapers need a token
+"""
 
 
 @click.command(epilog="Example: vcsched migrate --from kueue --out migrated")
@@ -84,14 +88,13 @@ def _write(migration: Migration, folder: Path, force: bool, *, is_swap: bool) ->
     replaces Volcano, so that the chart values must keep Volcano's behaviour.
     """
     indented = "".join(f"    {line}\n" for line in migration.configuration.splitlines())
-    gangs = "  scheduler_gangs_from: [] # as under Volcano; without this line, Jobs and JobSets are gangs\n" * is_swap
     custom = indent(yaml.safe_dump(migration.values, sort_keys=False), "  ") if migration.values else ""
     custom += indented and f"  {CHART_CONFIGURATION}: |2\n{indented}"
     texts = {
         "queues.yaml": yaml.safe_dump_all(migration.queues, sort_keys=False),
         "priorityclasses.yaml": yaml.safe_dump_all(migration.priority_classes, sort_keys=False),
         "scheduler.conf": migration.configuration,
-        "values.yaml": custom and f"custom:\n{gangs}{custom}",
+        "values.yaml": custom and f"custom:\n{_AS_UNDER_VOLCANO * is_swap}{custom}",
     }
     targets = {folder / name: text for name, text in texts.items() if text}
     if not force and (existing := [str(path) for path in targets if path.exists()]):

@@ -7,12 +7,17 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    # The defaults are spelt out, or `kubectl apply` would report a change each time.
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector: {}
     resourceRules:
       - apiGroups: [""]
         apiVersions: ["*"]
         operations: [CREATE]
         resources: [serviceaccounts/token]
         resourceNames: [vcsched-caller]
+        scope: "*"
   matchConditions:
     - { name: own-namespace, expression: "request.namespace == 'volcano-system'" }
   variables:

@@ -11,4 +11,4 @@ spec:
   policyTypes: [Ingress]
   ingress:
     # From anywhere, because no selector names the API server. Every answer on this port needs a token.
-    - ports: [{ port: 11253 }]
+    - ports: [{ port: 11253, protocol: TCP }]

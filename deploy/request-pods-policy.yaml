@@ -6,6 +6,9 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    # The defaults are spelt out, or `kubectl apply` would report a change each time.
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector: # its role allows no pods elsewhere, so those need no evaluation
       matchLabels: { kubernetes.io/metadata.name: 'volcano-system' }
     resourceRules:
@@ -13,6 +16,7 @@ spec:
         apiVersions: [v1]
         resources: [pods]
         operations: [CREATE]
+        scope: "*"
   matchConditions:
     - name: by-the-scheduler
       expression: request.userInfo.username == 'system:serviceaccount:volcano-system:vcsched-scheduler'

@@ -12,4 +12,4 @@ spec:
   ingress:
     # Metrics, which need a token.
     - from: [{ namespaceSelector: {} }]
-      ports: [{ port: 11253 }]
+      ports: [{ port: 11253, protocol: TCP }]

@@ -52,6 +52,7 @@ def comparable(value):
     if value.get("kind") in ("Role", "ClusterRole") and "rules" in value:
         return rights(value)
     ignored = {"app.kubernetes.io/instance", "app.kubernetes.io/managed-by", "affinity", "imagePullPolicy"}
+    ignored |= {"protocol"} if value.get("protocol") == "TCP" else set()  # the default
     if value.get("kind") not in (None, "Deployment") and "metadata" in value:
         value = value | {"metadata": {key: each for key, each in value["metadata"].items() if key != "labels"}}
     return {key: comparable(each) for key, each in value.items() if key not in ignored}

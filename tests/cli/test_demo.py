@@ -113,6 +113,7 @@ def test_the_commands_for_the_simulator_schedule_as_the_chart_does() -> None:
     text = SIMULATOR_PAGE.read_text()
     commands = re.findall(r"(?m)^vcsched ((?:run|controllers) .*) &$", text.replace("\\\n", " "))
     harmless = ADDRESSES | {"page_address", "scheduler_conf", "enable_metrics", "v", "disable_default_scheduler_config"}
+    harmless |= {"secure_secret", "caller_namespace"}  # of the TLS port
 
     assert [differences(command.split()) - harmless for command in commands] == [set(), set()]
 

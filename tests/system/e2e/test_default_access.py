@@ -4,6 +4,7 @@ import base64
 import json
 import subprocess
 from contextlib import ExitStack, closing
+from urllib.error import HTTPError
 from urllib.parse import urlsplit
 
 import pytest
@@ -47,7 +48,8 @@ class Installed(Site):
 
         secure = f"127.0.0.1:{ports_of([stack.enter_context(each) for each in reserve_ports(1)])[0]}"
         account, *flags = self.pod("controllers")
-        self.controllers = Controllers(account, folder / "controllers.log", *flags, f"--secure-address={secure}")
+        flags += "--listen-address=127.0.0.1:0", f"--secure-address={secure}"
+        self.controllers = Controllers(account, folder / "controllers.log", *flags)
         stack.enter_context(closing(self.controllers)).start()
         self.history = self.start_history(folder, uses_secret=True)
         (folder / "token").write_text(self.account_token(SYSTEM, "vcsched-scheduler", "--audience=vcsched-history"))
@@ -138,6 +140,15 @@ def test_metrics_need_the_scraper_s_token(site):
         assert [fetch(f"{url}/metrics", each)[0] for each in tokens] == [200, 200, 401, 403, 403], url
     for probes in site.leader.healthz, site.history.url:
         assert fetch(f"{probes}/metrics")[0] == 404
+    with pytest.raises(HTTPError, match="404"):
+        site.controllers.get("/metrics")
+
+
+def test_the_history_s_plain_port_answers_only_its_own_machine_even_with_the_scheduler_s_token(site):
+    login = {"Authorization": f"Bearer {(site.folder / 'token').read_text()}"}
+
+    assert site.history.post("jobs", **login)[0] == 200
+    assert site.history.post("jobs", **login, Origin="null")[0] == 403  # counts as another machine
 
 
 def test_prometheus_scrapes_as_the_service_monitors_say_and_refuses_another_certificate(site, tmp_path):

@@ -3,11 +3,9 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - commands.yaml
   - hypernodes.yaml
   - jobs.yaml
   - pods.yaml
   - queues.yaml
-  - request-pods.yaml
   - teams
   - users

@@ -13,7 +13,6 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 {{ include "vcsched.metadata" (merge (dict "cluster" true) $user) }}
 rules:
-  # The scheduler tells a user about the namespaces in which they may list PodGroups.
   - { apiGroups: [scheduling.volcano.sh], resources: [podgroups], verbs: [get, list, watch] }
   # submit, cancel, suspend and resume. Rights for the kinds of operators come with those.
   - { apiGroups: [batch, batch.volcano.sh], resources: [jobs], verbs: [get, list, watch, create, patch, delete] }

@@ -28,9 +28,9 @@ from tests.support.programs import program
 from tests.support.workloads.operators import QUEUE, pod
 from tests.support.workloads.world import WorkloadWorld
 from tests.system.e2e.routing import send
-from tests.system.week.faults.marks import faulty, known_fault, require, setting_up
+from tests.system.week.faults.marks import known_fault, require, setting_up
 from vcsched.cli.main import main
-from vcsched.kube import caller_tokens, keys
+from vcsched.kube import keys
 
 pytestmark = pytest.mark.controlplane
 
@@ -91,10 +91,6 @@ class Site:
 
     def send(self, *request):
         return send(self.plane, *request)
-
-    def token(self, user, *login):
-        path, body = caller_tokens.token_request(SYSTEM, user)
-        return self.kubectl("create", "--raw", path, "-f", "FILE", *login, given=json.dumps(body), ok=False)
 
     def admitted(self, obj, *login):
         """Return an object as it would be stored, or None if the API server refuses it."""
@@ -264,32 +260,6 @@ def test_team_list_shows_each_team_with_its_members(site):
 @pytest.mark.parametrize("name", ["kube-system", SYSTEM])
 def test_a_namespace_that_is_never_routed_cannot_be_a_team(site, name):
     assert site.vcsched("team", "add", name, "--pod-security=privileged").exit_code == 2
-
-
-LDAP_GROUP = "activedirectory_group://CN=research-cluster-{:04},OU=Security Groups,OU=Groups,DC=corp,DC=example,DC=com"
-TOO_LONG = "the token names each of the user's groups"
-
-
-@pytest.mark.parametrize(
-    ("name", "groups", "extra"),
-    [
-        pytest.param("arn:aws:sts::1:assumed-role/r/ada@x", [], {"sigs.k8s.io/a/principalid": ["AROA"]}, id="EKS"),
-        pytest.param("ada@example.com", [], {"iam.gke.io/user-assertion": ["A+/" * 150 + "=="]}, id="GKE"),
-        pytest.param("ada", [], {"scopes.authorization.openshift.io": ["user:full"]}, id="OpenShift"),
-        faulty("ada@example.com", [f"{n:036}" for n in range(200)], {}, reason=TOO_LONG, id="AKS"),
-        faulty("u-abcde", [LDAP_GROUP.format(n) for n in range(60)], {}, reason=TOO_LONG, id="Rancher"),
-    ],
-)
-def test_a_members_token_fits_into_a_header_that_nginx_accepts(site, name, groups, extra):
-    login = {"token": site.plane.token, "as": name, "as-groups": ["vision-team", *groups], "as-user-extra": extra}
-    flag = f"--kubeconfig={site.plane.write_kubeconfig('member', login)}"
-    with setting_up():
-        user = json.loads(site.kubectl("auth", "whoami", "-o", "json", flag).stdout)["status"]["userInfo"]
-
-    done = site.token(user, flag)
-
-    require(done.returncode == 0, done.stderr)
-    assert len(f"{keys.TOKEN_HEADER}: {json.loads(done.stdout)['status']['token']}") <= 8192
 
 
 @known_fault("SQLite gets a claim on NFS, with only a warning")

@@ -27,7 +27,7 @@ _READY_PODS, _ALL_PODS = "https:vcsched-tls:https", "https:vcsched-tls-all:https
 _NO_ENDPOINTS, _UNREACHED = b"no endpoints available", b"error trying to reach service"  # said by the API server
 _STARTING = "no answer yet"
 _TRIES = 12  # the proxy picks a replica at random
-_ASK_FOR_A_GRANT = "ask an administrator to add you to the chart's value user_access"
+_ASK_FOR_ACCESS = "ask an administrator to add you to the chart's value user_access.may_ask"
 
 
 class NoAccessError(click.ClickException):
@@ -55,13 +55,15 @@ class ServiceProxy:
 
         If no leader answers, return the answer of a standby or of the proxy itself. Raises `click.ClickException`.
         """
-        token = self._given or self._token()
+        token, body = caller_tokens.packed(self._given or self._token(), request.body or b"")
+        if token == caller_tokens.IN_BODY:
+            request = request._replace(method="POST", body=body)
         answer = self._ask(_READY_PODS, token, request)
         if answer[0] == 503 and answer[1].startswith((STANDBY.encode(), _NO_ENDPOINTS)):
             with suppress(NoAccessError):  # the chart of 0.5.0 has no such Service
-                status, body = self._ask(_ALL_PODS, token, request)
-                if not body.startswith((_NO_ENDPOINTS, _UNREACHED)):
-                    return status, body
+                status, text = self._ask(_ALL_PODS, token, request)
+                if not text.startswith((_NO_ENDPOINTS, _UNREACHED)):
+                    return status, text
         return answer
 
     def _ask(self, service: str, token: str, request: Request) -> Answer:
@@ -87,7 +89,7 @@ class ServiceProxy:
 
     def _refusal(self, error: ApiError) -> tuple[int, str]:
         if error.reason in ("Forbidden", "NotFound"):  # from the API server; the scheduler gives no reason
-            text = f"the scheduler cannot be reached: {error}; {_ASK_FOR_A_GRANT}"
+            text = f"the scheduler cannot be reached: {error}; {_ASK_FOR_ACCESS}"
             raise NoAccessError(printable(text)) from None
         if error.reason == "Connection" and error.sent:  # the replica ended while it answered
             return 502, error.message
@@ -112,5 +114,5 @@ class ServiceProxy:
                 if error.status not in (403, 404):
                     raise
                 text = f"you may not ask a scheduler in namespace {self._home}: {error}"
-                raise NoAccessError(printable(f"{text}; if it runs there, {_ASK_FOR_A_GRANT}")) from None
+                raise NoAccessError(printable(f"{text}; if it runs there, {_ASK_FOR_ACCESS}")) from None
         return str(issued["status"]["token"])

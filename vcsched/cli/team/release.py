@@ -11,6 +11,7 @@ from vcsched.kube.workloads.outline import items
 _BINDING = Resource(
     "admissionregistration.k8s.io", "v1", "validatingadmissionpolicybindings", False, "ValidatingAdmissionPolicyBinding"
 )
+_WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations"
 _ENDING = "-route-all.teams"
 
 
@@ -23,10 +24,11 @@ class Release(NamedTuple):
 
 def release_of(cluster: Cluster) -> Release:
     """Return the release that routes the pods of teams. Raises `ClickException` unless there is exactly one."""
-    if (listed := cluster.find(_BINDING.path())) is None:  # the sandbox has no admission policies
-        return Release("vcsched-user", [])
+    listed = cluster.request("GET", _BINDING.path())
     found = {name: each for each in items(listed, "items") if (name := each["metadata"]["name"]).endswith(_ENDING)}
     names = [name.removesuffix(_ENDING) for name in found]
+    if not names and cluster.find(_WEBHOOKS) is None:  # only the simulator lacks this kind, and it admits everything
+        return Release("vcsched-user", [])
     if not names:
         raise click.ClickException(
             "the cluster lacks vcsched's admission policies for teams; "

@@ -65,7 +65,9 @@ def test_helm_finds_nothing_to_complain_of():
 
 @pytest.mark.parametrize("webhook", [False, True])
 def test_the_chart_installs_what_the_kustomizations_do(webhook):
-    others = ["admission/webhook"] if webhook else ["controllers", "admission/interruptions"]
+    others = (
+        ["admission/webhook"] if webhook else ["controllers", "admission/interruptions", "admission/teams/mutations"]
+    )
     expected = kustomization("first", ".", "admission", *others)
     del expected["Namespace/volcano-system"]
     custom = {
@@ -151,7 +153,11 @@ def test_one_value_gives_the_scheduler_alone():
     names = {name for name in chart(custom={"controller_enable": False}) if "CustomResourceDefinition" not in name}
 
     assert SCHEDULER in names
-    assert [name for name in names if not re.search("/vcsched-(scheduler|tls|caller|user|request-pods)", name)] == []
+    assert [
+        name
+        for name in names
+        if not re.search("/vcsched-(scheduler|tls|caller|user|request-pods|route|team|authors)", name)
+    ] == []
 
 
 @pytest.mark.parametrize("name", [SCHEDULER, THE_CONTROLLERS, "Deployment/vcsched-history"])

@@ -73,9 +73,9 @@ class Loader:
             return False
         self.valid, self.error = True, ""
         self.current = configuration
-        log.log(_V2, "Successfully loaded Scheduler conf as follows:")
-        for line in configuration.text.splitlines():
-            log.log(_V2, "%s", line)
+        log.log(_V2, "Successfully loaded Scheduler conf as follows:")  # not its text, which may have passwords
+        log.log(_V2, "actions: %s", ", ".join(configuration.actions))
+        log.log(_V2, "plugins: %s", ", ".join(entry.name for entry in configuration.entries()))
         for finding in configuration.findings:
             level = logging.ERROR if finding.severity == "error" else logging.WARNING
             log.log(level, "%s:%s", self._path or "built-in configuration", finding)

@@ -53,7 +53,7 @@ spec:
       operations: [UPDATE]
       resources: [jobs/status]
   matchConditions:
-  - {name: by-a-grant, expression: 'request.userInfo.username != ''system:serviceaccount:volcano-system:vcsched-controllers''
+  - {name: by-a-member, expression: 'request.userInfo.username != ''system:serviceaccount:volcano-system:vcsched-controllers''
       && authorizer.requestResource.check(''abort'').allowed() && !authorizer.requestResource.check(''patch'').allowed()'}
   variables:
   - {name: new, expression: 'dyn(object).?status.orValue({})'}

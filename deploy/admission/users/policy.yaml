@@ -64,9 +64,10 @@ spec:
           + ['pytorch', 'tf', 'mpi', 'xgb', 'paddle', 'jax'].map(k, k + 'ReplicaSpecs')
               .map(k, k in w.spec, w.spec[k].map(role, w.spec[k][role]))[?0].orValue([])))
     # JupyterHub, which acts as a service account, names its users with a key of its own.
+    - name: mayBeHub
+      expression: request.userInfo.username.startsWith('system:serviceaccount:')
     - name: keys
-      expression: >-
-        ['vcsched.io/user'] + (request.userInfo.username.startsWith('system:serviceaccount:') ? [] : ['hub.jupyter.org/username'])
+      expression: "['vcsched.io/user'] + (variables.mayBeHub ? [] : ['hub.jupyter.org/username'])"
     # Joined and split again, because Kubernetes 1.30 cannot flatten lists. A line end within a name is spelled out first,
     # or that name would pass as its lines.
     - name: names
@@ -80,7 +81,8 @@ spec:
           ).join('\n')).join('\n')).join('\n').split('\n').filter(name, name != ''))
     - name: others
       expression: >-
-        variables.names[0].filter(name, name != request.userInfo.username && !(oldObject != null && name in variables.names[1]))
+        variables.names[0].filter(name, name != request.userInfo.username && !(oldObject != null && name in variables.names[1])
+          && !(variables.mayBeHub && object.metadata.?annotations[?'hub.jupyter.org/username'].orValue('') == name))
     # A system account that creates such objects in all namespaces, writes the status of the owner, or is the owning pod.
     # The chart uses this expression in a match condition too, so it reads no other variable.
     - name: isController

@@ -14,7 +14,7 @@ spec:
     resourceRules:
       - { apiGroups: [batch.volcano.sh], apiVersions: ["*"], operations: [UPDATE], resources: [jobs/status] }
   matchConditions:
-    - name: by-a-grant
+    - name: by-a-member
       expression: >-
         request.userInfo.username != {{ printf "'system:serviceaccount:%s:%s-controllers'" .Release.Namespace .Release.Name }}
         && authorizer.requestResource.check('abort').allowed() && !authorizer.requestResource.check('patch').allowed()

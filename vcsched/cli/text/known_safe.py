@@ -41,7 +41,7 @@ _PLACES = (
 _FLAGS = (
     "v", "enable-*", "leader-elect*", "kube-api-*", "schedule-*", "scheduler-*", "*-address", "address", "secure-*",
     "tls-*-file", "history-token-file", "caller-namespace", "reader", "logging-format", "feature-gates", "gangs-from",
-    "workload-kinds", "default-queue", "force-delete", "node-*", "minimum-*", "percentage-nodes-to-find", "plugins-dir",
+    "workload-kinds", "team-namespaces", "default-queue", "force-delete", "node-*", "minimum-*", "percentage-nodes-to-find", "plugins-dir",
     "ignored-provisioners", "priority-class", "csi-storage", "*-timeout", "controllers", "configmap", "worker-threads",
     "disable-*", "webhook-checks", "max-*", "*-days", "database-file",
 )  # fmt: skip

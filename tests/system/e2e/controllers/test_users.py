@@ -13,7 +13,7 @@ from tests.support.e2e.api import Api
 from tests.support.e2e.controllers import wait
 from tests.system.e2e.controllers.user import User
 from vcsched.controllers import kinds
-from vcsched.kube.keys import USER
+from vcsched.kube.keys import HUB_USER, USER
 from vcsched.kube.objects.kinds import Resource
 
 pytestmark = pytest.mark.controlplane
@@ -73,7 +73,7 @@ class People(User):
 
 @pytest.fixture(scope="module")
 def people(plane, admin, controllers):
-    objects = chart(custom={"scheduler_user_fairshare_enable": True})
+    objects = chart()
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     spec = {"group": ANY.group, "scope": "Namespaced", "names": {"kind": "Sample", "plural": "samples"}}
     spec["versions"] = [{"name": "v1", "served": True, "storage": True, "schema": schema}]
@@ -128,6 +128,14 @@ def test_the_controllers_copy_a_name_and_a_colleague_may_keep_but_not_change_it(
     assert people.field(kinds.POD, "j-w-0", "metadata", "annotations", USER) == "bob"
     assert people.tries(ann, kinds.POD, {"metadata": {"labels": {"seen": "yes"}}}, "j-w-0") == ""
     assert "is eve" in people.tries(ann, kinds.POD, {"metadata": {"annotations": {USER: "eve"}}}, "j-w-0")
+
+
+def test_jupyterhub_may_repeat_the_name_of_its_user_and_no_other(people, ann):
+    def server(name):
+        return obj(kinds.POD, "p", pod_spec(), annotations={HUB_USER: "bob", USER: name})
+
+    assert people.tries(ann, kinds.POD, server("bob")) == ""
+    assert "is eve" in people.tries(ann, kinds.POD, server("eve"))
 
 
 def owned_by(resource, uid="1"):

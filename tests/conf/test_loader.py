@@ -42,6 +42,13 @@ def test_a_good_file_is_taken_whole_and_shown_in_the_log(file: Path, caplog: pyt
     assert caplog.messages[:2] == ["Successfully loaded Scheduler conf as follows:", "actions: allocate"]
 
 
+def test_the_log_has_no_password_of_the_file(file: Path, caplog: pytest.LogCaptureFixture) -> None:
+    file.write_text("actions: allocate\nmetrics: {type: elasticsearch, address: x, elasticsearch.password: hunter2}\n")
+    with caplog.at_level(1):
+        assert Loader(str(file), Names()).load()
+    assert "hunter2" not in caplog.text
+
+
 def test_a_reload_refuses_nested_brackets_at_the_limit_and_keeps_the_configuration(file: Path) -> None:
     file.write_text("actions: allocate\n")
     loader = Loader(str(file), Names())

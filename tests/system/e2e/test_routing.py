@@ -48,6 +48,8 @@ def shared_site(request, tmp_path_factory):
 def site(shared_site):
     if shared_site.controllers is None:
         shared_site.install()
+        for path, obj, _ in workloads():  # mutating policies learn of a new kind within five seconds
+            wait(lambda path=path, obj=obj: shared_site.send("POST", f"{path.format('team')}?dryRun=All", obj)[0], 201)
     return shared_site
 
 

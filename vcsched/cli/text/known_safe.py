@@ -41,9 +41,9 @@ _PLACES = (
 _FLAGS = (
     "v", "enable-*", "leader-elect*", "kube-api-*", "schedule-*", "scheduler-*", "*-address", "address", "secure-*",
     "tls-*-file", "history-token-file", "caller-namespace", "reader", "logging-format", "feature-gates", "gangs-from",
-    "workload-kinds", "team-namespaces", "default-queue", "force-delete", "node-*", "minimum-*", "percentage-nodes-to-find", "plugins-dir",
+    "workload-kinds", "default-queue", "force-delete", "node-*", "minimum-*", "percentage-nodes-to-find", "plugins-dir",
     "ignored-provisioners", "priority-class", "csi-storage", "*-timeout", "controllers", "configmap", "worker-threads",
-    "disable-*", "webhook-checks", "max-*", "*-days", "database-file",
+    "disable-*", "webhook-checks", "max-*", "*-days", "database-file", "team-namespaces",
 )  # fmt: skip
 """The patterns of those flags of vcsched's programs whose values are safe. No URL is among them."""
 _COMMANDS = ("vcsched", "vc-scheduler", "run", "controllers", "history")

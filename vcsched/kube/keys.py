@@ -276,6 +276,12 @@ NUMA_CPUS = "volcano.sh/numa-cpus"
 
 GPU_PRODUCT = "nvidia.com/gpu.product"
 """Node label: The GPU type, which queues share and limit separately."""
+GKE_ACCELERATOR = "cloud.google.com/gke-accelerator"
+"""Node label: The GPU model on GKE, by which the history knows how many MIG slices a GPU has."""
+GKE_GPU_PARTITION = "cloud.google.com/gke-gpu-partition-size"
+"""Node label: The MIG profile that each `nvidia.com/gpu` has on GKE."""
+GKE_GPU_CLIENTS = "cloud.google.com/gke-max-shared-clients-per-gpu"
+"""Node label: How many time-sliced replicas a GPU has on GKE."""
 NETWORKS = "k8s.v1.cni.cncf.io/networks"
 """Pod annotation: Further networks, by which the history tells a network card from a renamed GPU."""
 

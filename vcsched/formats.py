@@ -5,8 +5,12 @@ A version is raised when an older vcsched would misread the document. Adding key
 
 ANSWER = 1
 DUMP = 1
-HISTORY = 2
-"""The schema of the history's database. Format 2 adds the readings of GPUs."""
+HISTORY = 3
+"""The schema of the history's database.
+
+Format 2 adds the readings of GPUs. Format 3 adds earlier queues and labels, the creation times of namespaces, devices
+by resource, and the pods of other schedulers.
+"""
 REPORT = 1
 RUN_TIMES = 1
 """The clocks of jobs under a time limit, in the scheduler's ConfigMap."""

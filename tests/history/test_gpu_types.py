@@ -6,7 +6,7 @@ from tests.support.history.databases import NOW, SQLITE_ONLY, ask
 from tests.support.history.served import HOUR, sample
 from tests.support.history.world import HistoryWorld
 from tests.support.workloads import operators
-from vcsched.history.store.database import migrate
+from vcsched.history.store.database import allow_rollback, migrate
 from vcsched.history.store.writes import write
 from vcsched.kube.keys import GPU_PRODUCT, NVIDIA_GPU
 
@@ -63,10 +63,11 @@ def test_a_device_gives_the_type_unless_a_label_describes_all_of_its_node(engine
     assert last_hour(world, by="gpu-type") == {found: (1, 1)}
 
 
-def test_the_runs_of_a_release_without_types_get_those_of_their_nodes_and_the_format_stays(engine):
+def test_the_runs_of_a_release_without_types_get_those_of_their_nodes(engine):
     batch = sample(NOW)
     batch.objects["Node/node-1"] = {"metadata": {"labels": {GPU_PRODUCT: "H100"}}}
     write(engine, batch)
+    allow_rollback(engine)
     with engine.begin() as db:
         db.exec_driver_sql("ALTER TABLE runs DROP COLUMN gpu_type")
 
@@ -74,5 +75,3 @@ def test_the_runs_of_a_release_without_types_get_those_of_their_nodes_and_the_fo
     migrate(engine)
 
     assert sums(ask(engine, "usage", by="gpu-type")) == {"H100": (2, 16), "unknown": (4, 18)}
-    with engine.connect() as db:
-        assert db.exec_driver_sql("SELECT version_num FROM alembic_version").scalar() == "1"

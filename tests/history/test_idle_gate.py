@@ -146,11 +146,11 @@ def test_the_ends_that_the_last_release_has_stored_count(tmp_path):
     released = Path(__file__).parents[1] / "stored" / "6bf40d5d" / "history.db"
     engine = engine_of(f"sqlite:///{shutil.copyfile(released, tmp_path / 'history.db')}")
     with engine.begin() as db:
-        run = db.execute(select(tables.runs)).first()
+        run = db.execute(select(tables.runs.c.uid, tables.runs.c.job, tables.runs.c.task)).first()
         db.execute(tables.readings.update().values(stopped=None))
         db.execute(tables.readings.insert(), [{"run": run.uid, "since": since, "stopped": NOW} for since in (1, 2)])
 
-    migrate(engine, has_readings=True)
+    migrate(engine)
 
     assert decisions(engine) == [(run.job, run.task, NOW)]
     engine.dispose()

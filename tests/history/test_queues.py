@@ -71,7 +71,7 @@ def test_a_history_that_begins_after_a_denied_move_knows_the_queue(world):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("move", MOVES)
-def test_an_allowed_move_takes_the_hours_along_and_a_narrowed_list_leaves_them(world, move):
+def test_an_allowed_move_takes_the_later_hours_along_and_a_narrowed_list_leaves_them(world, move):
     allow(world, queue="theirs")
     move(world, "theirs")
     settle(world)
@@ -115,11 +115,12 @@ def test_without_lists_the_hours_go_to_the_queue_that_the_scheduler_charges(open
     assert hours_after_one(open_world, restarts) == cpus(open_world) == {queue: 2}
 
 
-def test_a_move_during_a_gap_is_caught_up(open_world):
+def test_a_move_during_a_gap_counts_from_the_end_of_the_gap(open_world):
     obj, *_ = run_job(open_world, annotations={QUEUE: "ours"})
     open_world.tracker = None
     edit(open_world, [obj], **{QUEUE: "theirs"})
-    assert hours_after_one(open_world, restarts=True) == {"theirs": 2}
+    assert hours_after_one(open_world, restarts=True) == {"ours": 2}
+    assert hours_after_one(open_world) == {"ours": 2, "theirs": 2}
 
 
 @pytest.mark.slow

@@ -1,21 +1,15 @@
-"""The readings of GPUs in the database: their sums, their rows, and the migration that adds them."""
+"""The readings of GPUs in the database: their sums and their rows."""
 
 import csv
-import shutil
-from pathlib import Path
 
 import pytest
-from sqlalchemy import MetaData, func, select
+from sqlalchemy import func, select
 
 from tests.history.gpus import BUSY, IDLE, GpuWorld
 from tests.support.history.databases import NOW, SQLITE_ONLY, ask
 from tests.support.history.served import HOUR, add_readings, sample
-from vcsched.history.records import Batch, Reading
-from vcsched.history.store import database, tables
-from vcsched.history.store.database import UnusableDatabaseError, engine_of, migrate
+from vcsched.history.store import tables
 from vcsched.history.store.writes import expire, write
-
-RELEASED = Path(__file__).parents[1] / "stored" / "462dec10" / "history.db"
 
 
 def loads(engine, **given):
@@ -76,46 +70,3 @@ def test_a_steady_job_needs_few_rows_and_its_idle_hours_stay_in_their_period(eng
 
     assert rows_of(engine) == 2
     assert world.ask("usage", since=world.now - 3 * HOUR).rows[0].idle_gpu_hours == pytest.approx(2.5)
-
-
-@pytest.fixture
-def released(url, tmp_path, monkeypatch):
-    """The database of a release. On PostgreSQL, it has the schema of format 1 and the same rows."""
-    sqlite = engine_of(f"sqlite:///{shutil.copyfile(RELEASED, tmp_path / 'history.db')}")
-    engine = engine_of(url)
-    if engine.name == "postgresql":
-        start_as_released(engine, monkeypatch)
-        (old := MetaData()).reflect(sqlite)
-        with sqlite.connect() as source, engine.begin() as target:
-            for table in old.tables.values():
-                target.execute(table.delete())
-                for row in source.execute(select(table)).mappings():
-                    target.execute(table.insert(), dict(row))
-    sqlite.dispose()
-    yield engine
-    engine.dispose()
-
-
-def start_as_released(engine, monkeypatch):
-    with monkeypatch.context() as patched:
-        patched.setattr(database, "HISTORY", 1)
-        migrate(engine)
-
-
-@pytest.mark.slow
-def test_a_released_database_takes_readings_and_can_be_rolled_back_without_them(released, monkeypatch):
-    with released.connect() as db:
-        jobs = db.scalar(select(func.count()).select_from(tables.jobs))
-        run = db.execute(select(tables.runs).where(tables.runs.c.gpus > 0, tables.runs.c.ended < NOW)).first()
-    reading = Reading(run=run.uid, since=run.started, until=run.started + 1, busy_s=0.5)
-
-    migrate(released, has_readings=True)
-    write(released, Batch(readings={(run.uid, run.started): reading}))
-    with pytest.raises(UnusableDatabaseError, match="format 2"):
-        start_as_released(released, monkeypatch)
-    migrate(released)
-    start_as_released(released, monkeypatch)
-    migrate(released, has_readings=True)
-
-    found = ask(released, "jobs").jobs
-    assert (len(found), [job.gpu_utilization for job in found if job.measured_gpu_hours]) == (jobs, [50])

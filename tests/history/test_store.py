@@ -14,6 +14,7 @@ from tests.support.history.databases import NOW, SQLITE_ONLY, ask
 from tests.support.history.postgres import Postgres
 from tests.support.history.served import HOUR, add_job, sample
 from vcsched.formats import HISTORY
+from vcsched.history.answers import OUTSIDE_QUEUES
 from vcsched.history.records import Batch
 from vcsched.history.store import tables
 from vcsched.history.store.database import UnusableDatabaseError, engine_of, migrate
@@ -125,6 +126,13 @@ def test_an_export_has_the_cluster_and_the_run_time_after_the_last_eviction(stor
     assert found.jobs[0].user == "ada"
 
 
+def test_an_export_does_not_say_which_namespaces_a_queue_allows(store):
+    queue = {"metadata": {"name": "speech"}, "spec": {"weight": 2, "allowedNamespaces": ["secret-team"]}}
+    write(store, Batch(objects={"Queue/speech": queue}))
+
+    assert ask(store, "export", ["vision"]).queues[0]["spec"] == {"weight": 2}
+
+
 @pytest.mark.slow
 def test_no_answer_names_a_job_of_a_hidden_namespace(store):
     own = ask(store, "job", ["vision"], namespace="vision", name="train")
@@ -190,7 +198,8 @@ def test_the_sample_database_of_each_format_is_read(version, tmp_path):
 
     migrate(engine)
 
-    assert gpu_hours(engine) == {"vision": 25, "speech": 9}
+    assert gpu_hours(engine) == {"vision": 25, "speech": 9} | ({OUTSIDE_QUEUES: 0} if version >= 3 else {})
+    assert gpu_hours(engine, by="label:example.com/project")["cats"] == (12 if version >= 3 else 24)
     assert len(ask(engine, "job", namespace="vision", name="train").entries) == 6
     engine.dispose()
 

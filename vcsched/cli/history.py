@@ -80,8 +80,13 @@ def _url(_: click.Context, __: click.Parameter, text: str) -> str:
     default=True,
     help="Take the user of a pod that has no vcsched.io/user from JupyterHub's annotation.",
 )
+@click.option(
+    "--allow-rollback",
+    is_flag=True,
+    help="Only mark the database so that an earlier release opens it, and exit. The next start undoes that.",
+)
 @LOGGING_FORMAT
-def history(kubeconfig: str, logging_format: str, **flags: Any) -> None:
+def history(kubeconfig: str, logging_format: str, allow_rollback: bool, **flags: Any) -> None:
     """Run the process that records job history. `vcsched jobs --all` and `vcsched usage` read it."""
     if not (flags["database"] or flags["database_file"]):
         raise click.UsageError("give --database or --database-file")
@@ -105,4 +110,4 @@ def history(kubeconfig: str, logging_format: str, **flags: Any) -> None:
     from vcsched.history import app  # --help need not wait for the database libraries
 
     klog.set_up(2, logging_format=logging_format)
-    sys.exit(app.main(settings))
+    sys.exit(app.prepare_rollback(settings) if allow_rollback else app.main(settings))

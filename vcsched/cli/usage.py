@@ -1,5 +1,6 @@
 """`vcsched usage`: GPU-hours, CPU-hours, waits and work lost, summed from the job history."""
 
+from collections import Counter
 from collections.abc import Sequence
 from functools import partial
 from typing import Any
@@ -69,6 +70,8 @@ def usage(
     Hours count what pods requested while they were on a node, running ones included. Lost hours are the part that
     evictions and hardware failures discarded; HW-LOST appears if there were any of the latter.
     GPU-UTIL and IDLE-GPU-H appear if the history has readings of GPUs from a Prometheus.
+    Each accelerator resource gets a column if pods had more than whole GPUs of one resource.
+    The queue <outside queues> has the accelerators of other schedulers' pods.
     A wait lasts from a job's submission to its first start.
     Every output format says whether records of the period are missing.
     """
@@ -121,22 +124,25 @@ def _lines(answer: dict[str, Any], _: bool, remarks: Sequence[str] = ()) -> list
         "MAX-WAIT",
         *(_HARDWARE[name] for name in hardware),
         *load_titles(rows),
+        *(f"{name.upper()}-H" for name in answer["resources"]),
     )
     if len(groupings) > 1:
         rows = sorted(rows, key=lambda row: row["keys"][:-1])  # within these, the most hours stay first
     rows = [*rows, _total(rows) | {"keys": ["<total>", *["-"] * len(groupings[1:])]}] if rows[1:] else rows
-    cells = ((*_cells(row), *(f"{row[name]:,.2f}" for name in hardware), *load_cells(row)) for row in rows)
-    return [f"Usage {span}", *table(titles, cells)]
+    return [f"Usage {span}", *table(titles, (_cells(row, hardware, answer["resources"]) for row in rows))]
 
 
 def _total(rows: list[dict[str, Any]]) -> dict[str, Any]:
     sums = {name: sum(row.get(name, 0) for row in rows) for name in (*_SUMS, *_HARDWARE)}
     mean_s = sum(row["meanWaitSeconds"] * row["started"] for row in rows) / max(1, sums["started"])
     longest_s = max(row["maxWaitSeconds"] for row in rows)
+    sums["resourceHours"] = sum((Counter(row["resourceHours"]) for row in rows), Counter[str]())
     return {**sums, **total_load(rows), "meanWaitSeconds": mean_s, "maxWaitSeconds": longest_s}
 
 
-def _cells(row: dict[str, Any]) -> tuple[object, ...]:
+def _cells(row: dict[str, Any], hardware: list[str], resources: list[str]) -> tuple[object, ...]:
     waits = (length(row[name]) if row["started"] else "-" for name in _WAITS)
     keys = (key or "<none>" for key in row["keys"])
-    return *keys, row["jobs"], *(f"{row[name]:,.2f}" for name in _HOURS), row["evictions"], *waits
+    hours, lost = ([f"{row[name]:,.2f}" for name in names] for names in (_HOURS, hardware))
+    by_resource = (f"{row['resourceHours'].get(name, 0):,.2f}" for name in resources)
+    return *keys, row["jobs"], *hours, row["evictions"], *waits, *lost, *load_cells(row), *by_resource

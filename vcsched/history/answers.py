@@ -6,7 +6,8 @@ if the history or its database is down.
 
 Times are Unix seconds. `since` and `until` bound a period, by default from the oldest record to now. The *filters* are
 `namespace`, `queue`, `user` and `selector` (on labels). An empty parameter counts as absent. Only the jobs of
-namespaces that the caller may see are listed or summed.
+namespaces that the caller may see are listed or summed. Whoever sees only some namespaces sees no job of a deleted
+namespace that had the same name.
 """
 
 from typing import Any
@@ -23,6 +24,9 @@ from vcsched.model.job_state import UNKNOWN as UNKNOWN
 
 STATES = (PENDING, *ACTIVE, SUSPENDED, *ENDED)
 """A job is Unknown here if it disappeared while the history was not watching the cluster."""
+
+OUTSIDE_QUEUES = "<outside queues>"
+"""In `Usage`, the queue of the pods that other schedulers have placed."""
 
 
 class Part(msgspec.Struct, rename="camel", kw_only=True):
@@ -215,6 +219,8 @@ class UsageRow(Measured, kw_only=True):
     - `key`: the same values, joined by ", ".
     - `jobs`: the number of jobs, counted as in `JobPage`.
     - `gpu_hours`, `cpu_hours`: the hours that fall within the period.
+    - `resource_hours`: the same for each accelerator, in the units that pods request, such as MIG instances or TPU
+      chips. The GPUs that a release before 0.6.0 has recorded are under `unknown`.
     - `lost_…_hours`: how many of those hours were discarded by evictions.
     - `hardware_lost_…_hours`: how many of the lost hours are due to a failed node or device. This includes the other
       pods of the gang that ended at the same time.
@@ -227,6 +233,7 @@ class UsageRow(Measured, kw_only=True):
     jobs: int = 0
     gpu_hours: float = 0.0
     cpu_hours: float = 0.0
+    resource_hours: dict[str, float] = {}
     lost_gpu_hours: float = 0.0
     lost_cpu_hours: float = 0.0
     hardware_lost_gpu_hours: float = 0.0
@@ -249,7 +256,11 @@ class Usage(Answer, kw_only=True):
     - `csv=true`: the field `csv` gets the output of `-o csv`.
 
     A job counts for each GPU type on which it ran in the period. `complete` says that the period has ended, has no gap,
-    and does not begin before `recorded_since`.
+    and does not begin before `recorded_since`. `resources` lists the keys of the rows' `resource_hours`, and is empty
+    if those only repeat the GPU-hours.
+
+    Hours count for the queue and the labels that the job had at the time. The accelerators of other schedulers' pods
+    count too, with the queue `<outside queues>`.
     """
 
     by: str
@@ -258,6 +269,7 @@ class Usage(Answer, kw_only=True):
     until: float
     complete: bool = False
     rows: list[UsageRow]
+    resources: list[str] = []
     csv: str | msgspec.UnsetType = msgspec.UNSET
 
 
@@ -297,7 +309,7 @@ class Export(Answer, kw_only=True):
 
     The first page has the cluster's current Nodes and Queues, which `msgspec.convert` can turn into the types of
     `kube.objects`. Exported jobs have no tolerations, so nodes are exported without taints. Tainted control plane nodes
-    are left out.
+    are left out, and so are the `allowedNamespaces` of Queues.
     """
 
     jobs: list[ExportedJob]

@@ -13,13 +13,22 @@ from pathlib import Path
 import uvloop
 from aiohttp import web
 from prometheus_client import generate_latest
+from sqlalchemy import Engine
+from sqlalchemy.exc import SQLAlchemyError
 
 from vcsched.history import metrics
 from vcsched.history.access import Reader, is_local
 from vcsched.history.recording import Recording
 from vcsched.history.server import answer_routes
 from vcsched.history.settings import Address, Settings
-from vcsched.history.store.database import UnusableDatabaseError, engine_of, engine_of_file, used_part_of_volume
+from vcsched.history.store.database import (
+    UnusableDatabaseError,
+    allow_rollback,
+    described,
+    engine_of,
+    engine_of_file,
+    used_part_of_volume,
+)
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.http.login import Login
@@ -46,8 +55,25 @@ def main(settings: Settings) -> int:
     return 0
 
 
+def prepare_rollback(settings: Settings) -> int:
+    """Mark the database so that an earlier release opens it; returns the exit code."""
+    logging.getLogger("alembic").setLevel(logging.WARNING)
+    try:
+        allow_rollback(engine := _engine(settings))
+    except (UnusableDatabaseError, SQLAlchemyError, OSError) as error:
+        log.critical("cannot mark the database: %s", described(error) if isinstance(error, SQLAlchemyError) else error)
+        return 1
+    engine.dispose()
+    log.info("an earlier release can open the database, until this one starts again")
+    return 0
+
+
+def _engine(settings: Settings) -> Engine:
+    return engine_of_file(Path(settings.database_file)) if settings.database_file else engine_of(settings.database)
+
+
 async def _run(settings: Settings) -> None:
-    engine = engine_of_file(Path(settings.database_file)) if settings.database_file else engine_of(settings.database)
+    engine = _engine(settings)
     metrics.VOLUME_USED.set_function(partial(used_part_of_volume, engine))
     login = Login.load(settings.kubeconfig, "")
     client = Client(login, qps=50, burst=100)

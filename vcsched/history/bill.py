@@ -56,18 +56,21 @@ def as_csv(answer: dict[str, Any], coverage: Coverage) -> str:
     """Return a usage answer as CSV, with one row for each group of jobs.
 
     Each row repeats the columns of `coverage`, since a comment or a footer would break CSV readers. The columns for GPU
-    load appear only if the load was measured. They come last, so that the other columns always have the same positions.
+    load appear only if the load was measured. They and those of `resources` come last, so that the other columns
+    always have the same positions.
     """
     text, groupings, covered = io.StringIO(), answer["by"].split(","), [_inert(each) for each in coverage.cells()]
     is_doubtful = coverage.missing or coverage.storage == "temporary"
     rows = answer["rows"] or ([{"keys": [""] * len(groupings)}] if is_doubtful else [])  # no row would claim no usage
     writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
     load = [name for name in _LOAD if any(name in row for row in rows)]
-    writer.writerow([*groupings, *_NUMBERS, *_COVERAGE, *load])
+    resources = answer["resources"]
+    writer.writerow([*groupings, *_NUMBERS, *_COVERAGE, *load, *(f"hours:{name}" for name in resources)])
     for row in rows:
         numbers = [round(row.get(name, 0), 4) for name in _NUMBERS]
         measured = [round(row[name], 4) if name in row else "" for name in load]
-        writer.writerow([*map(_inert, row["keys"]), *numbers, *covered, *measured])
+        hours = [round(row["resourceHours"].get(name, 0), 4) for name in resources]
+        writer.writerow([*map(_inert, row["keys"]), *numbers, *covered, *measured, *hours])
     return text.getvalue()
 
 

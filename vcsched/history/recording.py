@@ -93,7 +93,7 @@ class Recording:
 
     async def run(self) -> None:
         """Migrate the database, and then record the cluster until cancelled. Raises `UnusableDatabaseError`."""
-        await self._retried(partial(migrate, has_readings=bool(self._settings.prometheus_url)))
+        await self._retried(migrate)
         stored = await self._retried(writes.tracked)
         tracker, seen = Tracker(self._settings, stored), stored.seen
         del stored

@@ -32,6 +32,7 @@ class RunRecord(msgspec.Struct, kw_only=True):
     - `is_tracked`: true until the pod is deleted or shelved.
     - `evicted`: the time of the eviction. It is the same for all pods of one eviction.
     - `lost_since`: an evicted pod loses the work that it did after this time.
+    - `devices`: how many of each accelerator resource the pod holds. It is None in a row of format 1 or 2.
     """
 
     uid: str
@@ -45,6 +46,7 @@ class RunRecord(msgspec.Struct, kw_only=True):
     ended: float = OPEN
     gpus: float = 0.0
     gpu_type: str | None = None  # None if nothing stated it, or a release without types wrote the row
+    devices: dict[str, float] | None = None
     cpus: float = 0.0
     reason: str = ""
     exit_code: int | None = None
@@ -76,6 +78,20 @@ class Reading(msgspec.Struct, kw_only=True):
     idle_since: float | None = None
     warned: float | None = None
     notice_s: float | None = None
+
+
+class Booking(msgspec.Struct, kw_only=True):
+    """The queue and the labels to which a job's hours count from `since` to `until`.
+
+    Only a job whose queue or labels have changed after its start has bookings. They then cover all time, from 0 to
+    `OPEN`, and do not overlap.
+    """
+
+    job: str
+    since: float
+    until: float
+    queue: str
+    labels: dict[str, str]
 
 
 class Failure(msgspec.Struct, frozen=True):
@@ -121,6 +137,7 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
     stop_reason: str = ""  # DeadlineExceeded or Idle, if a rule of its queue has ended it
     stopped: float = 0.0  # when the last pod was marked for that, or has ended so
     idle_warning: str = ""  # the one that is in force
+    is_queue_provisional: bool = False  # it has started, and the scheduler has yet to record its queue on a pod
 
     def first_failures(self) -> list[Exit]:
         """Return the pod failure that came first since the job last restarted, or several if they are tied."""
@@ -131,7 +148,10 @@ class JobRecord(msgspec.Struct, kw_only=True):
     """The record of one job.
 
     - `is_tracked`: true until the job's objects are deleted or shelved.
+    - `is_outside`: it is no job of a queue, but one pod of another scheduler that holds accelerators.
+    - `created`: like `submitted`, but always by the API server's clock. It is None in a row of format 1 or 2.
     - `resumed`: the time of the job's first start after its last eviction.
+    - `booked_since`: the start of the job's last `Booking`, or 0 if it has none.
     - `notes`: the timeline entries that cannot be derived from the records of the job's pods.
     """
 
@@ -147,6 +167,7 @@ class JobRecord(msgspec.Struct, kw_only=True):
     message: str = ""
     exit_code: int | None = None
     submitted: float
+    created: float | None = None
     started: float | None = None
     resumed: float | None = None
     ended: float = OPEN
@@ -156,9 +177,11 @@ class JobRecord(msgspec.Struct, kw_only=True):
     min_member: int = 1
     limit_seconds: float | None = None
     labels: dict[str, str] = {}
+    booked_since: float = 0.0
     roles: list[Role] = []
     notes: list[Entry] = []
     progress: Progress = msgspec.field(default_factory=Progress)
+    is_outside: bool = False
     is_tracked: bool = False
 
 
@@ -177,25 +200,31 @@ class Batch(msgspec.Struct, kw_only=True):
     """The changes of one transaction. A value of None deletes the row.
 
     - `objects`: Nodes and Queues, by "Kind/name".
+    - `namespaces`: the creation time of each namespace.
     - `seen`: the time up to which the cluster was observed.
     """
 
     jobs: dict[str, JobRecord | None] = {}
     runs: dict[str, RunRecord] = {}
     readings: dict[tuple[str, float], Reading] = {}
+    bookings: dict[tuple[str, float], Booking] = {}
     objects: dict[str, dict[str, Any] | None] = {}
+    namespaces: dict[str, float] = {}
     gaps: dict[float, Gap] = {}
     seen: float | None = None
 
     def size(self) -> int:
         """Return the number of rows."""
-        return len(self.jobs) + len(self.runs) + len(self.readings) + len(self.objects) + len(self.gaps)
+        tables = self.jobs, self.runs, self.readings, self.bookings, self.objects, self.namespaces, self.gaps
+        return sum(len(each) for each in tables)
 
     def add(self, later: Batch) -> None:
         """Merge a later batch into this one. Where both have the same row, the later version wins."""
         self.jobs |= later.jobs
         self.runs |= later.runs
         self.readings |= later.readings
+        self.bookings |= later.bookings
         self.objects |= later.objects
+        self.namespaces |= later.namespaces
         self.gaps |= later.gaps
         self.seen = later.seen or self.seen

@@ -29,7 +29,7 @@ ANSWERS: dict[str, Callable[[Query], object]] = {
     "usage": usage,
     "export": export,
     "gpus": gpu_loads,
-    "namespaces": lambda query: query.namespaces,
+    "namespaces": lambda query: set(query.namespaces),
 }
 _READERS = 4
 

@@ -35,6 +35,8 @@ class Identity:
       of an unknown kind is treated as a workflow.
     - `is_owner_unknown`: the job is named after such an owner, so nothing tells whether it has completed.
     - `is_helper`: the pod only helps the job, as a submitter does its RayJob, and does not describe it.
+    - `labels`: those of the job's owner and PodGroup. `own_labels` are those of the object at hand, such as one pod.
+    - `is_outside`: see `JobRecord`.
     """
 
     key: str
@@ -46,11 +48,13 @@ class Identity:
     user: str = ""
     role: str = ""
     labels: dict[str, str] = field(default_factory=dict)
+    own_labels: dict[str, str] = field(default_factory=dict)
     anchors: list[str] = field(default_factory=list)
     owner: str = ""
     steps_of: str = ""
     is_owner_unknown: bool = False
     is_helper: bool = False
+    is_outside: bool = False
 
 
 def of_pod(known: Catalogue, pod: Pod) -> Identity | None:
@@ -90,6 +94,11 @@ def of_pod(known: Catalogue, pod: Pod) -> Identity | None:
     owned = [each.metadata for each in (pod, group) if each is not None]
     found.is_owner_unknown = any(is_named_after_unknown_owner(found.kind, found.name, each) for each in owned)
     return _completed(known, found, pod)
+
+
+def of_outside_pod(known: Catalogue, pod: Pod) -> Identity:
+    """Return the identity under which a pod of another scheduler is recorded. Each such pod stands alone."""
+    return _completed(known, Identity(pod.metadata.uid, "Pod", pod.metadata.name, is_outside=True), pod)
 
 
 def _is_group(workload: Workload) -> bool:
@@ -149,8 +158,11 @@ def _completed(known: Catalogue, found: Identity, obj: Object) -> Identity:
     named = known.by_uid.get(found.key, obj).metadata
     if named.namespace != obj.metadata.namespace:  # a copied manifest may name an owner in another namespace
         found.key, found.owner, named = obj.metadata.uid, "", obj.metadata
-    found.labels = obj.metadata.labels | found.labels | named.labels
-    found.user = obj.metadata.annotations.get(keys.USER) or found.user or found.labels.get(keys.USER, "")
+    found.own_labels = obj.metadata.labels
+    if named is not obj.metadata or not isinstance(obj, Pod):
+        found.labels = found.labels | named.labels
+    labelled = (found.own_labels | found.labels).get(keys.USER, "")
+    found.user = obj.metadata.annotations.get(keys.USER) or found.user or labelled
     anchors = [known.by_uid[uid].metadata for uid in (found.key, found.owner, *found.anchors) if uid in known.by_uid]
     found.anchors = [each.uid for each in anchors if each.namespace == named.namespace]
     found.owner = next((uid for uid in (found.key, found.owner) if known.summary(uid) is not None), "")

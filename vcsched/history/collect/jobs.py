@@ -85,6 +85,7 @@ def _follow_queue(job: JobRecord, pods: Collection[TrackedPod]) -> None:
     """
     recorded = [(pod.run.ended, pod.run.started, pod.queue) for pod in pods if pod.run and pod.queue is not None]
     if recorded:
+        job.progress.is_queue_provisional = False
         ended, _, queue = max(recorded)
         if ended >= job.progress.last_end:
             job.queue = as_text(queue)

@@ -7,7 +7,7 @@ import msgspec
 
 from vcsched.history.collect import sessions
 from vcsched.history.collect.catalogue import Catalogue
-from vcsched.history.collect.gpus import gpu_type_of, gpus_of
+from vcsched.history.collect.gpus import devices_by_resource, gpu_type_of, gpus_of
 from vcsched.history.collect.objects import DetailedPod, Terminated, seconds
 from vcsched.history.records import DELETED, EVICTED, LOST_NODE, OPEN, Failure, JobRecord, RunRecord
 from vcsched.kube import keys
@@ -245,10 +245,14 @@ class TrackedPod:
         if not (self.request and self._is_measured):
             with suppress(QuantityError):
                 self.request, self.node_selector = pod_request(pod), pod.spec.node_selector
+        if self.run is not None and (not self._is_measured or (self.run.devices is None and self.is_running)):
+            self.run.devices = (self.run.devices or {}) | devices_by_resource(known, pod, self.request)
         if not self._is_measured:
             self.gpus = max(self.gpus, gpus_of(known, pod, self.request))
             if self.run is not None:
-                self.run.gpus, self.run.cpus = self.gpus, self.request.get(keys.CPU, 0.0) / 1000
+                # Outside queues only pods with accelerators are recorded, so a sum of CPUs would mislead.
+                self.run.cpus = 0.0 if self.job.is_outside else self.request.get(keys.CPU, 0.0) / 1000
+                self.run.gpus = self.gpus
                 self.run.gpu_type = gpu_type_of(known, pod) if self.gpus else None
                 self._is_measured = pod.status.phase != "Pending"
 

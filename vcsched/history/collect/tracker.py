@@ -12,17 +12,18 @@ from uuid import NAMESPACE_OID, uuid5
 
 from msgspec.structs import replace
 
-from vcsched.history.answers import COMPLETED, ENDED, UNKNOWN
-from vcsched.history.collect import identity, jobs, lost_nodes, sessions
+from vcsched.history.answers import COMPLETED, ENDED, OUTSIDE_QUEUES, UNKNOWN
+from vcsched.history.collect import bookings, identity, jobs, lost_nodes, sessions
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.cluster import exported
+from vcsched.history.collect.gpus import holds_devices
 from vcsched.history.collect.moves import Moves
 from vcsched.history.collect.objects import DetailedPod, seconds
 from vcsched.history.collect.pods import TrackedPod, as_text
 from vcsched.history.records import DELETED, Batch, JobRecord, Progress
 from vcsched.history.settings import Settings
 from vcsched.kube.link import Deleted, Inbound, Upsert
-from vcsched.kube.objects import Node, Object, PodGroup, Queue, Workload, key_of
+from vcsched.kube.objects import Namespace, Node, Object, PodGroup, Queue, Workload, key_of
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model.namespace_queues import queue_name
@@ -174,7 +175,11 @@ class Tracker:
         owner = old.job.progress.owner if old is not None else ""
         if old is not None and (not old.is_waiting or (owner and owner not in self._known.by_uid)):
             return
-        if (found := identity.of_pod(self._known, pod)) is None:
+        if pod.spec.scheduler_name in self._settings.scheduler_names:
+            found = identity.of_pod(self._known, pod)
+        else:
+            found = identity.of_outside_pod(self._known, pod) if holds_devices(self._known, pod) else None
+        if found is None:
             return
         job = self._job(found, pod, now)
         job.limit_seconds = pod.spec.active_deadline_seconds or job.limit_seconds
@@ -186,11 +191,13 @@ class Tracker:
             self._discard_if_unused(_key(old.job))
         self._pods[uid] = self._members[_key(job)][uid] = TrackedPod(job, as_text(found.role))
         for owner_of_pod in self._known.controllers(pod):
-            if kinds.is_job(owner_of_pod):
+            if kinds.is_job(owner_of_pod) and not job.is_outside:
                 self._discard_if_unused(scoped_uid(job.namespace, owner_of_pod.metadata.uid))
 
     def _take_owner(self, obj: Object, now: float) -> None:
         self._export(type(obj), key_of(obj))
+        if type(obj) is Namespace:
+            self._batch.namespaces[obj.metadata.name] = seconds(obj.metadata.creation_timestamp, 0.0)
         anchored = self._anchored.get(obj.metadata.uid, set())
         self._changed |= anchored
         found = identity.without_pods(self._known, obj, self._settings.scheduler_names)
@@ -207,9 +214,10 @@ class Tracker:
         if (tracked := self._pods.get(pod.metadata.uid)) is not None:
             before = copy(tracked.run)
             tracked.update(pod, self._known, self._name_of, now)
-            tracked.latest = pod if self._settings.prometheus_url and tracked.is_running else None
+            is_read = self._settings.prometheus_url and not tracked.job.is_outside
+            tracked.latest = pod if is_read and tracked.is_running else None
             self._changed.add(key := _key(tracked.job))
-            if not (tracked.is_leaving or tracked.is_helper):
+            if not (tracked.is_leaving or tracked.is_helper or tracked.job.is_outside):
                 self._moves.note_pod(key, pod, self._members[key])
             if tracked.run is not None and tracked.run != before:
                 self._batch.runs[tracked.run.uid] = copy(tracked.run)
@@ -235,16 +243,21 @@ class Tracker:
             uid = found.key if found.key == named.uid else str(uuid5(NAMESPACE_OID, f"{found.key} {named.uid}"))
             job = self._jobs[key] = JobRecord(
                 uid=uid, namespace=named.namespace, kind=as_text(found.kind), name=as_text(found.name), submitted=now,
-                priority=found.priority, progress=Progress(key=found.key),
+                priority=found.priority, progress=Progress(key=found.key), is_outside=found.is_outside,
             )  # fmt: skip
             self._members[key] = {}
-        # A workload only predicts these.
-        if not job.queue or (isinstance(obj, DetailedPod | PodGroup) and not found.is_helper):
+        if job.is_outside:
+            job.queue = OUTSIDE_QUEUES
+        elif not job.queue or (isinstance(obj, DetailedPod | PodGroup) and not found.is_helper):
+            # A workload only predicts these.
             self._set_queue(job, found.queue or job.queue)
             job.min_member, job.priority = max(1, min(found.min_member, 2**31)), found.priority or job.priority
-        job.submitted = min(job.submitted, seconds(named.creation_timestamp, now))
+        created = seconds(named.creation_timestamp, now)
+        job.submitted, job.created = min(job.submitted, created), min(job.created or created, created)
         job.user = job.user or as_text(found.user)
-        job.labels = dict(islice((job.labels | found.labels).items(), MOST_LABELS))
+        # Some labels differ from pod to pod, such as an array's index. A further pod is no edit of the job.
+        kept = job.labels if job.started is not None and self._members[key] else {}
+        job.labels = dict(islice((job.labels | found.own_labels | kept | found.labels).items(), MOST_LABELS))
         job.progress.owner = found.owner or job.progress.owner
         job.progress.steps_of = as_text(found.steps_of) or job.progress.steps_of
         job.progress.is_owner_unknown |= found.is_owner_unknown
@@ -288,7 +301,12 @@ class Tracker:
                     self._set_queue(job, queue)
                 for run in lost_nodes.follow(job, self._members[key].values(), self._known, now):
                     self._batch.runs[run.uid] = copy(run)
+                old = self._written.get(key)
+                if job.started is not None and (old is None or old.started is None):
+                    job.progress.is_queue_provisional = bool(self._known.restricted_queues)
                 jobs.refresh(job, self._members[key].values(), self._known, now, gap)
+                for booking in bookings.rebook(old or job, job, self._members[key].values(), now):
+                    self._batch.bookings[job.uid, booking.since] = booking
             except Exception:
                 log.exception("the state of job %s/%s could not be recorded", job.namespace, job.name)
             if job.state in ENDED:

@@ -7,6 +7,7 @@ from typing import Any, override
 
 import msgspec
 
+from vcsched.history.collect.gpus import may_hold_devices
 from vcsched.history.collect.objects import DetailedPod, Vcjob
 from vcsched.history.settings import Settings
 from vcsched.kube import objects
@@ -29,7 +30,7 @@ _PLAIN: tuple[type[objects.Object], ...] = (
 class _PodReflector(Reflector[DetailedPod]):
     """The pod watch. It sets `has_heard` at every event, as proof that the watch is alive.
 
-    This includes the events that it drops: bookmarks, and events for the pods of other schedulers.
+    This includes the events that it drops: bookmarks, and events for other schedulers' pods without devices.
     """
 
     has_heard = False
@@ -58,7 +59,7 @@ class Watches:
         )
         self._workloads = WorkloadWatches(client, self.link, kinds, lambda each: self._follow(each.run()))
         self._pods = _PodReflector(
-            client, DetailedPod, self._put, self._is_ours, vital=True, resource=KINDS[objects.Pod]
+            client, DetailedPod, self._put, self._is_recorded, vital=True, resource=KINDS[objects.Pod]
         )
         self._reflectors: list[Reflector[Any]] = [
             self._pods,
@@ -88,8 +89,8 @@ class Watches:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
-    def _is_ours(self, pod: DetailedPod) -> bool:
-        return pod.spec.scheduler_name in self._names
+    def _is_recorded(self, pod: DetailedPod) -> bool:
+        return pod.spec.scheduler_name in self._names or may_hold_devices(pod)
 
     def _put(self, message: Inbound) -> None:
         self.is_broken |= type(message) is Unwatched

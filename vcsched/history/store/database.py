@@ -9,15 +9,13 @@ from typing import Any
 
 from alembic import command
 from alembic.config import Config
-from alembic.operations import Operations
 from alembic.runtime.migration import MigrationContext
-from sqlalchemy import URL, Column, Engine, create_engine, event, inspect, make_url, select
+from sqlalchemy import URL, Connection, Engine, create_engine, event, make_url
 from sqlalchemy.exc import ArgumentError, DBAPIError, SQLAlchemyError
 
 from vcsched import reading
 from vcsched.formats import HISTORY, too_new
 from vcsched.history.store.encoding import escape_where_needed
-from vcsched.history.store.tables import OPTIONAL, idle_ends, readings, runs
 
 _WRONG_URL = (
     "the database URL cannot be used; write sqlite:///PATH or postgresql://USER:PASSWORD@HOST/DATABASE,"
@@ -101,32 +99,31 @@ def _set_up_sqlite(connection: sqlite3.Connection, _: object) -> None:
     connection.execute("PRAGMA journal_mode=WAL")  # readers do not block the writer
 
 
-def migrate(engine: Engine, *, has_readings: bool = False) -> None:
-    """Create or upgrade the schema in one transaction. Raises `UnusableDatabaseError` if the schema is too new.
+def migrate(engine: Engine) -> None:
+    """Create or upgrade the schema in one transaction. Raises `UnusableDatabaseError` if the schema is too new."""
+    with engine.begin() as connection:
+        command.upgrade(_alembic(connection), str(HISTORY))
 
-    `has_readings` says whether GPU measurements will be stored. Their table is all that format 2 adds. If they will not
-    be stored, the database is marked as format 1, so that an older release can still use it after a rollback. That
-    release ignores the extra table.
+
+def allow_rollback(engine: Engine) -> None:
+    """Mark the database as format 1, which every release opens. Nothing is removed, and `migrate` undoes it.
+
+    Later formats only add tables and columns, which an earlier release ignores.
     """
     with engine.begin() as connection:
-        context = MigrationContext.configure(connection)
-        found = context.get_current_revision()
-        if found is not None and (flaw := too_new(int(found) if found.isdecimal() else found, HISTORY)):
-            raise UnusableDatabaseError(f"the database cannot be used: {flaw}")
-        config = Config(attributes={"connection": connection})
-        config.set_main_option("script_location", f"{__package__}:migrations")
-        command.upgrade(config, str(HISTORY))
-        if not has_readings:
-            command.stamp(config, "1")
-        for column in OPTIONAL:
-            if all(each["name"] != column.name for each in inspect(connection).get_columns(column.table.name)):
-                Operations(context).add_column(column.table.name, Column(column.name, column.type))
-        if not inspect(connection).has_table(idle_ends.name):
-            idle_ends.create(connection)
-            if has_readings:
-                ends = select(runs.c.job, runs.c.task, readings.c.stopped).distinct()
-                ends = ends.where(readings.c.run == runs.c.uid, readings.c.stopped.is_not(None))
-                connection.execute(idle_ends.insert().from_select(list(idle_ends.c), ends))
+        if MigrationContext.configure(connection).get_current_revision() is None:
+            raise UnusableDatabaseError("the database has no history; check its URL")
+        command.stamp(_alembic(connection), "1")
+
+
+def _alembic(connection: Connection) -> Config:
+    """Return Alembic's configuration for a database. Raises `UnusableDatabaseError` if its schema is too new."""
+    found = MigrationContext.configure(connection).get_current_revision()
+    if found is not None and (flaw := too_new(int(found) if found.isdecimal() else found, HISTORY)):
+        raise UnusableDatabaseError(f"the database cannot be used: {flaw}")
+    config = Config(attributes={"connection": connection})
+    config.set_main_option("script_location", f"{__package__}:migrations")
+    return config
 
 
 def described(error: SQLAlchemyError) -> str:

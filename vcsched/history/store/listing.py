@@ -34,9 +34,16 @@ def export(query: Query) -> Export:
         jobs=[ExportedJob(**fields_for(ExportedJob, job), run_seconds=_run_s(job, query.now)) for job in records],
         next=after,
         nodes=[row.body for row in cluster if row.key.startswith("Node/")],
-        queues=[row.body for row in cluster if row.key.startswith("Queue/")],
+        queues=[_open_to_all(row.body) for row in cluster if row.key.startswith("Queue/")],
         **query.coverage(query.since, query.until),
     )
+
+
+def _open_to_all(queue: dict[str, Any]) -> dict[str, Any]:
+    """Return a stored Queue without `allowedNamespaces`, which names other teams' namespaces. A replay needs none."""
+    if "allowedNamespaces" not in (spec := queue.get("spec", {})):
+        return queue
+    return queue | {"spec": {key: value for key, value in spec.items() if key != "allowedNamespaces"}}
 
 
 def _run_s(job: JobRecord, now: float) -> float | None:
@@ -53,9 +60,14 @@ def with_sums(query: Query, records: Sequence[JobRecord]) -> list[Job]:
     for job in records:
         gpu_hours, cpu_hours, evictions = by_job.get(job.uid, (0.0, 0.0, 0))
         fields = fields_for(Job, job) | loads.get(job.uid, {})
-        fields["message"] = query.redacted(job.message)
+        fields["message"] = query.redacted(job.message, _said_at(job, query.now))
         found.append(Job(**fields, gpu_hours=gpu_hours, cpu_hours=cpu_hours, evictions=evictions))
     return found
+
+
+def _said_at(job: JobRecord, now: float) -> float:
+    """Return the time that a job's message is about. A message that stays for long is that of its last note."""
+    return job.notes[-1].at if job.notes else min(job.ended, now)
 
 
 def fields_for(answer: type[msgspec.Struct], record: object) -> dict[str, Any]:

@@ -1,22 +1,24 @@
 """Turns the parameters of a request to the history, and its caller's permissions, into SQL conditions."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import cached_property
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, Table, func, select
+from sqlalchemy import ColumnElement, Connection, Table, case, func, select, true
 
 from vcsched.history.answers import Gap
 from vcsched.history.records import OPEN
-from vcsched.history.store.tables import coverage, gaps, jobs, namespaces
+from vcsched.history.store.tables import bookings, coverage, gaps, jobs, namespaces
 from vcsched.kube.printable import printable
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.job_names import ANOTHER_JOB
 from vcsched.model.names import is_qualified_name
 from vcsched.model.rules.selectors import EXISTS, IN
 
+BOOKED_QUEUE = func.coalesce(bookings.c.queue, jobs.c.queue)
+BOOKED_LABELS = func.coalesce(bookings.c.labels, jobs.c.labels)
 _MOST_TERMS = 50
 _KEY = re.compile(r"(?<![\w./-])([a-z0-9-]+)/[\w.:-]*\w")
 
@@ -32,7 +34,7 @@ class QueryError(Exception):
 class Query:
     """One question to the history's database, with its parameters and the caller's permissions.
 
-    - `visible`: the namespaces that the caller may see, or None for all.
+    - `visible`: the namespaces that the caller may see, or None for all, including the deleted ones.
     - `open_gap`: the cause of a gap in the records that has lasted since the last write, or "".
     - `is_temporary`: the database is on temporary storage.
     """
@@ -70,15 +72,21 @@ class Query:
                 return float(text)
         raise QueryError(f"{name} is {text[:40]!r}; it must be a number from {least:g} to {most:g}")
 
-    def filters(self, table: Table = jobs) -> Iterator[ColumnElement[bool]]:
+    def filters(self, table: Table = jobs, *, for_usage: bool = False) -> Iterator[ColumnElement[bool]]:
         """Yield the SQL conditions for the request's filters and for the namespaces that the caller may see.
 
         The period is not included. The namespace conditions are put on `table`, so that its index can be used.
+        With `for_usage`, the statement must join `bookings`, whose queue and labels then count, and pods outside queues
+        are included.
         """
         if self._visible is not None:
             yield table.c.namespace.in_(self._visible)
-        for column in (table.c.namespace, jobs.c.queue, jobs.c.user):
-            if value := self.text(column.name):
+            yield self.in_present(self._visible)
+        if not for_usage:
+            yield ~jobs.c.is_outside
+        queue = BOOKED_QUEUE if for_usage else jobs.c.queue
+        for name, column in ("namespace", table.c.namespace), ("queue", queue), ("user", jobs.c.user):
+            if value := self.text(name):
                 yield column == value
         try:
             terms = parse_selector(self.text("selector")).match_expressions
@@ -87,9 +95,15 @@ class Query:
         if len(terms) > _MOST_TERMS:
             raise QueryError(f"the selector has {len(terms)} terms; it may have {_MOST_TERMS}")
         for term in terms:
-            found = label(term.key)
+            found = label(term.key, BOOKED_LABELS if for_usage else jobs.c.labels)
             matches = found.is_not(None) & found.in_(term.values) if term.values else found.is_not(None)
             yield matches if term.operator in (IN, EXISTS) else ~matches
+
+    def in_present(self, names: Iterable[str]) -> ColumnElement[bool]:
+        """Return the condition that a job does not belong to a deleted predecessor of one of these namespaces."""
+        if not (created := {name: at for name in names if (at := self.namespaces.get(name))}):
+            return true()
+        return func.coalesce(jobs.c.created, jobs.c.submitted) >= case(created, value=jobs.c.namespace, else_=0.0)
 
     def in_period(self) -> ColumnElement[bool]:
         """Return the condition that a job's life overlaps the period."""
@@ -104,23 +118,29 @@ class Query:
             found.append(Gap(since=seen or self.now, until=None, cause=self._open_gap))
         return {"gaps": found, "recorded_since": began or self.now, "temporary_storage": self._is_temporary}
 
-    def shown(self, key: str) -> str:
-        """Return the job key "namespace/name" if the caller may see its namespace, or else `ANOTHER_JOB`."""
-        return key if not key or self._visible is None or key.partition("/")[0] in self._visible else ANOTHER_JOB
+    def shown(self, key: str, at: float) -> str:
+        """Return the job key "namespace/name" if the caller may see that job, or else `ANOTHER_JOB`.
 
-    def redacted(self, sentence: str) -> str:
-        """Return a recorded sentence without the names of jobs and pods that the caller may not see."""
-        return _KEY.sub(lambda key: self.shown(key[0]) if key[1] in self.namespaces else key[0], sentence)
+        `at` is a time at which the job existed.
+        """
+        if not key or self._visible is None:
+            return key
+        namespace = key.partition("/")[0]
+        return key if namespace in self._visible and at >= self.namespaces.get(namespace, 0.0) else ANOTHER_JOB
+
+    def redacted(self, sentence: str, at: float) -> str:
+        """Return a sentence of the time `at` without the names of jobs and pods that the caller may not see."""
+        return _KEY.sub(lambda key: self.shown(key[0], at) if key[1] in self.namespaces else key[0], sentence)
 
     @cached_property
-    def namespaces(self) -> set[str]:
-        """All namespaces that have jobs."""
-        return set(self.db.scalars(select(namespaces.c.name)))
+    def namespaces(self) -> dict[str, float]:
+        """All namespaces that have jobs, each with the time from which those jobs are its own."""
+        return {name: created or 0.0 for name, created in self.db.execute(select(namespaces))}
 
 
-def label(key: str) -> ColumnElement[str]:
-    """Return the value of a job's label, which is NULL if the job lacks it."""
+def label(key: str, labels: ColumnElement[Any]) -> ColumnElement[str]:
+    """Return the value of one of the `labels`, which is NULL if they lack it."""
     if not is_qualified_name(key):
         raise QueryError(f"{key[:80]!r} is no label key; write one such as team or example.com/team")
-    value: ColumnElement[str] = jobs.c.labels[key].as_string()
+    value: ColumnElement[str] = labels[key].as_string()
     return value

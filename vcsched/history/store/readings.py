@@ -13,6 +13,8 @@ from vcsched.history.records import OPEN, Reading
 from vcsched.history.store.query import Query
 from vcsched.history.store.tables import jobs, readings, runs
 
+type _Time = float | ColumnElement[float]
+
 _WARNING_S = 600.0  # the warning of a job without a reading for so long is not shown
 
 
@@ -23,7 +25,7 @@ def latest(engine: Engine, since: float) -> list[Reading]:
     return msgspec.convert(rows, list[Reading], from_attributes=True)
 
 
-def load_sums(gpus: ColumnElement[float], since: float = 0.0, until: float = OPEN) -> list[ColumnElement[Any]]:
+def load_sums(gpus: ColumnElement[float], since: _Time = 0.0, until: _Time = OPEN) -> list[ColumnElement[Any]]:
     """Return SQL sums of the measured, busy and idle GPU-hours in a period.
 
     A reading that lies only partly within the period counts in proportion.

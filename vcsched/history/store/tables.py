@@ -1,13 +1,12 @@
 """The current database schema. The module `records` explains the columns.
 
-A new column that earlier releases can ignore and leave NULL only has to be listed in `OPTIONAL`, and a table that they
-can ignore only has to be created by `migrate`. The format version then stays the same, so the database remains usable
-after a rollback. Any other change needs a new format version, and a file in `migrations/versions`.
+A change needs a new format version, and a file in `migrations/versions`.
 """
 
-from sqlalchemy import JSON, BigInteger, Boolean, Column, Double, Index, MetaData, Table, Text
+from sqlalchemy import JSON, BigInteger, Boolean, Column, Double, Index, MetaData, Table, Text, false, text
 
 SCHEMA = MetaData()
+_IS_EVICTED = text("evicted IS NOT NULL")
 
 jobs = Table(
     "jobs",
@@ -19,6 +18,9 @@ jobs = Table(
     Column("limit_seconds", Double),
     Column("is_tracked", Boolean, index=True),
     *(Column(name, JSON) for name in ("labels", "roles", "notes", "progress")),
+    Column("created", Double),
+    Column("booked_since", Double, server_default="0"),
+    Column("is_outside", Boolean, server_default=false()),
     Index("jobs_by_end", "ended", "submitted", "uid"),
     Index("jobs_by_namespace", "namespace", "ended", "submitted", "uid"),
     Index("jobs_by_name", "name", "namespace", "submitted"),
@@ -34,8 +36,19 @@ runs = Table(
     Column("is_tracked", Boolean, index=True),
     Column("gpu_type", Text),
     Column("task", BigInteger),
+    Column("devices", JSON(none_as_null=True)),
     Index("runs_by_end", "ended"),
+    Index("evicted_runs_by_end", "ended", sqlite_where=_IS_EVICTED, postgresql_where=_IS_EVICTED),
     Index("runs_by_namespace", "namespace", "ended"),
+)
+bookings = Table(
+    "bookings",
+    SCHEMA,
+    Column("job", Text, primary_key=True),
+    Column("since", Double, primary_key=True),
+    Column("until", Double),
+    Column("queue", Text),
+    Column("labels", JSON),
 )
 readings = Table(
     "readings",
@@ -55,8 +68,7 @@ gaps = Table(
     Column("cause", Text),
 )
 objects = Table("objects", SCHEMA, Column("key", Text, primary_key=True), Column("body", JSON))
-namespaces = Table("namespaces", SCHEMA, Column("name", Text, primary_key=True))
+namespaces = Table("namespaces", SCHEMA, Column("name", Text, primary_key=True), Column("created", Double))
+"""The namespaces that have jobs. A job from before the time `created` belongs to a deleted namespace of that name."""
 coverage = Table("coverage", SCHEMA, Column("since", Double), Column("seen", Double))
 """A table of one row, with the start (`since`) and the end (`seen`) of the period that the records cover."""
-
-OPTIONAL = (runs.c.gpu_type, runs.c.task)

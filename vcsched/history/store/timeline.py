@@ -14,7 +14,7 @@ from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.peers import explains
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.steps import outcome
-from vcsched.history.store.tables import jobs, runs
+from vcsched.history.store.tables import bookings, jobs, runs
 from vcsched.history.task_lists import failed_tasks_text
 from vcsched.kube.keys import (
     DISRUPTION_TARGET,
@@ -50,9 +50,12 @@ def timeline(query: Query) -> Timeline:
     own = runs.c.job == job.uid
     rows = query.db.execute(select(runs).where(own).order_by(runs.c.started, runs.c.pod).limit(MOST_RUNS))
     first = [Run(**fields_for(Run, row)) for row in rows]
-    notes = [replace(note, message=query.redacted(note.message)) for note in job.notes]
+    notes = [replace(note, message=query.redacted(note.message, note.at)) for note in job.notes]
     by = f" by {job.user}" if job.user else ""
-    entries = [Entry(at=job.submitted, what="submitted", message=f"to queue {job.queue}{by}")]
+    queue = query.db.scalar(select(bookings.c.queue).where(bookings.c.job == job.uid, bookings.c.since == 0))
+    entries = [
+        Entry(at=job.submitted, what="submitted", message=f"to queue {job.queue if queue is None else queue}{by}")
+    ]
     events = [*_evictions(query, job), *notes]
     entries += sorted([*events, *_attempts(first, job, events)], key=_order)
     (shown,) = with_sums(query, [job])
@@ -98,6 +101,8 @@ def _find(query: Query) -> JobRecord:
     if not (uid or (namespace and name)):
         raise QueryError("give namespace and name, or uid")
     statement = select(jobs).where(jobs.c.uid == uid if uid else jobs.c.name == name, *query.filters())
+    if not uid:  # `wait` and dependencies ask by name, often as a caller who may see everything
+        statement = statement.where(query.in_present([namespace]))
     if kind := query.text("kind"):
         statement = statement.where(func.lower(jobs.c.kind) == kind.lower())
     row = query.db.execute(statement.order_by(jobs.c.submitted.desc(), jobs.c.ended.desc()).limit(1)).first()
@@ -154,7 +159,7 @@ def _evictions(query: Query, job: JobRecord) -> Iterator[Entry]:
     statement = select(*same, func.count(), func.count(runs.c.exit_code), func.max(runs.c.ended), *sums)
     statement = statement.where(runs.c.job == job.uid, runs.c.evicted.is_not(None)).group_by(*same).order_by(*same)
     for at, cause, key, count, exited, ended, gpu_hours, cpu_hours in query.db.execute(statement.limit(MOST_RUNS)):
-        whom, lost = query.shown(key), hours_text(gpu_hours, cpu_hours)
+        whom, lost = query.shown(key, at), hours_text(gpu_hours, cpu_hours)
         message = f"{_pods(count)} by {_CAUSES.get(cause, cause)}"
         may_run = cause in LOST_NODE and exited < count
         if cause == REASON_NODE_LOST and ended > at:

@@ -4,18 +4,18 @@ No running totals are stored. Each request sums the records of the pods, so a re
 """
 
 from collections.abc import Sequence
-from math import ceil
+from math import ceil, isclose
 
 import msgspec
-from sqlalchemy import ColumnElement, Executable, Subquery, Text, case, func, select
+from sqlalchemy import ColumnElement, Executable, Subquery, Text, and_, case, cast, func, select
 
 from vcsched.history.answers import COMPLETED, Bucket, Usage, UsageRow
 from vcsched.history.bill import Coverage, as_csv
 from vcsched.history.coverage import missing_parts
 from vcsched.history.store.peers import HARDWARE, PEERS_AFTER_S, PEERS_BEFORE_S
-from vcsched.history.store.query import Query, QueryError, label
+from vcsched.history.store.query import BOOKED_LABELS, BOOKED_QUEUE, Query, QueryError, label
 from vcsched.history.store.readings import load_fields, load_sums
-from vcsched.history.store.tables import jobs, objects, readings, runs
+from vcsched.history.store.tables import bookings, jobs, objects, readings, runs
 from vcsched.kube.keys import GPU_PRODUCT
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.gpu_types import UNKNOWN
@@ -56,17 +56,19 @@ def usage(query: Query) -> Usage:
     key, until = _joined_key(by).label("key"), min(query.until, query.now)
     since = query.since
     if not query.text("since"):
-        since = query.db.scalar(select(func.min(jobs.c.submitted)).where(*query.filters())) or until
+        first = select(func.min(jobs.c.submitted)).outerjoin_from(jobs, bookings, bookings.c.job == jobs.c.uid)
+        since = query.db.scalar(first.where(*query.filters(for_usage=True))) or until
     since = min(since, until)
     count = ceil((until - since) / step) if step else 0
     if count > MOST_BUCKETS:
         raise QueryError(f"step is {step:g}, which makes {count:,} buckets; at most {MOST_BUCKETS} are allowed")
     rows = _Rows(len(by), [since + number * step for number in range(count)])
     spans = _spans(query, key, since, until)
-    for statement in (_waits(query, key, spans if _has_types(query) else None), _hours(spans)):
-        for sums in query.db.execute(statement).mappings():
-            for name in sums.keys() - {"key"}:
-                setattr(rows[sums["key"]], name, sums[name])
+    for name, *waits in query.db.execute(_waits(query, key, spans if _has_types(query) else None)):
+        row = rows[name]
+        row.jobs, row.started, row.mean_wait_seconds, row.max_wait_seconds = waits
+    for name, devices, *hours in query.db.execute(_hours(spans)):
+        _add_hours(rows[name], devices, *hours)
     for name, gpu_hours, cpu_hours, more_gpu_hours, more_cpu_hours in query.db.execute(_hardware(spans, since)):
         rows[name].hardware_lost_gpu_hours, rows[name].hardware_lost_cpu_hours = gpu_hours, cpu_hours
         rows[name].lost_gpu_hours += more_gpu_hours
@@ -84,8 +86,9 @@ def usage(query: Query) -> Usage:
     asked = query.number("since", since), query.number("until", until)
     missing = missing_parts(*asked, recorded=(covered["recorded_since"], until), gaps=covered["gaps"])
     answer = Usage(
-        by=",".join(by), gpu_type=gpu_type, since=since, until=until, complete=not missing, rows=ordered, **covered
-    )
+        by=",".join(by), gpu_type=gpu_type, since=since, until=until, complete=not missing, rows=ordered,
+        resources=_resources(ordered), **covered,
+    )  # fmt: skip
     if query.text("csv") == "true":
         plain = msgspec.to_builtins(answer)
         answer.csv = as_csv(plain, Coverage(plain, {name: query.text(name) for name in ("since", "until")}))
@@ -116,65 +119,99 @@ def _joined_key(by: list[str]) -> ColumnElement[str]:
 
 def _key(by: str) -> ColumnElement[str]:
     if by.startswith("label:"):
-        return func.coalesce(label(by.removeprefix("label:")), "")
+        return func.coalesce(label(by.removeprefix("label:"), BOOKED_LABELS), "")
     if by == "gpu-type":
         return _GPU_TYPE
     if by not in ("queue", "namespace", "user"):
         raise QueryError(f"by is {by[:80]!r}; it must be queue, namespace, user, gpu-type or label:KEY")
-    return jobs.c[by]
+    return BOOKED_QUEUE if by == "queue" else jobs.c[by]
 
 
 def _waits(query: Query, key: ColumnElement[str], spans: Subquery | None) -> Executable:
     """Select for each usage row the number of jobs, how many of them started, and their mean and longest wait.
 
     `spans` is given if the request groups or filters by GPU type. A job then counts in the row of each type on which it
-    ran.
+    ran. Otherwise it counts once, with the queue and labels that it had at its start or at the period's.
     """
     has_started = (jobs.c.started >= query.since) & (jobs.c.started < query.until)
     wait = case((has_started, jobs.c.started - jobs.c.submitted)).label("wait")
     if spans is None:
-        found = select(key, wait).where(query.in_period(), *query.filters()).subquery().c
+        at = case((jobs.c.started > query.since, jobs.c.started), else_=max(0.0, query.since))
+        booked = (bookings.c.job == jobs.c.uid) & (bookings.c.since <= at) & (at < bookings.c.until)
+        statement = select(key, wait).outerjoin_from(jobs, bookings, (jobs.c.booked_since > 0) & booked)
+        statement = statement.where(query.in_period(), *query.filters(for_usage=True))
     else:
         ran = select(spans.c.key, spans.c.job).distinct().subquery()
-        found = select(ran.c.key, wait).join_from(ran, jobs, ran.c.job == jobs.c.uid).subquery().c
+        statement = select(ran.c.key, wait).join_from(ran, jobs, ran.c.job == jobs.c.uid)
+    found = statement.where(~jobs.c.is_outside).subquery().c
     return select(
         found.key,
-        func.count().label("jobs"),
-        func.count(found.wait).label("started"),
-        func.coalesce(func.avg(found.wait), 0.0).label("mean_wait_seconds"),
-        func.coalesce(func.max(found.wait), 0.0).label("max_wait_seconds"),
+        func.count(),
+        func.count(found.wait),
+        func.coalesce(func.avg(found.wait), 0.0),
+        func.coalesce(func.max(found.wait), 0.0),
     ).group_by(found.key)
 
 
 def _spans(query: Query, key: ColumnElement[str], since: float, until: float) -> Subquery:
-    """Select the pod runs that overlap the period.
+    """Select the pod runs that overlap the period. A run has a span for each booking that it overlaps.
 
-    Their times are clipped to the period, and counted from the period's start.
+    The times `since` and `until` bound the part of the period that the booking covers. `started`, `ended` and
+    `lost_since` are clipped to that part, and counted from the period's start. `has_eviction` is true for the one span
+    in which the run's eviction counts.
     """
+    booking = bookings.c
+    begin = case((booking.since > since, booking.since), else_=since)
+    end = case((booking.until < until, booking.until), else_=until)
     clipped = [
-        (case((time < since, since), (time > until, until), else_=time) - since).label(time.name)
+        (case((time < begin, begin), (time > end, end), else_=time) - since).label(time.name)
         for time in (runs.c.started, runs.c.ended, runs.c.lost_since)
     ]
-    statement = select(key, runs.c.uid, runs.c.job, runs.c.gpus, runs.c.cpus, runs.c.evicted, *clipped)
-    statement = statement.join_from(runs, jobs, runs.c.job == jobs.c.uid)
+    overlaps = (booking.until > runs.c.started) & ((booking.since < runs.c.ended) | (booking.since <= runs.c.started))
+    booked = and_(jobs.c.booked_since > 0, booking.job == runs.c.job, booking.since < until, booking.until > since)
+    has_eviction = (booking.since <= runs.c.evicted) & (
+        (runs.c.evicted < booking.until) | (runs.c.ended <= booking.until)
+    )
+    statement = select(
+        key, runs.c.uid, runs.c.job, runs.c.gpus, runs.c.cpus, runs.c.evicted, *clipped, begin.label("since"),
+        end.label("until"), cast(runs.c.devices, Text).label("devices"),
+        (booking.job.is_(None) | has_eviction).label("has_eviction"),
+    )  # fmt: skip
+    statement = statement.join_from(runs, jobs, runs.c.job == jobs.c.uid).outerjoin(bookings, booked & overlaps)
     if _has_types(query):
         statement = statement.outerjoin(_NODES, _NODES.c.key == "Node/" + runs.c.node)
     if gpu_type := query.text("gpuType"):
         statement = statement.where(func.lower(_GPU_TYPE) == gpu_type.lower())
-    return statement.where(runs.c.ended >= since, runs.c.started < until, *query.filters(runs)).subquery()
+    filters = query.filters(runs, for_usage=True)
+    return statement.where(runs.c.ended >= since, runs.c.started < until, *filters).subquery()
 
 
 def _hours(spans: Subquery) -> Executable:
+    """Select the sums that `_add_hours` needs, for each usage row and each set of devices that its pods had."""
     span = spans.c
     held = (span.ended - span.started) / 3600
-    lost = case((span.lost_since < span.ended, span.ended - span.lost_since), else_=0.0) / 3600
-    return select(
-        span.key,
-        func.sum(span.gpus * held).label("gpu_hours"),
-        func.sum(span.cpus * held).label("cpu_hours"),
-        func.sum(span.gpus * lost).label("lost_gpu_hours"),
-        func.sum(span.cpus * lost).label("lost_cpu_hours"),
-    ).group_by(span.key)
+    is_lost = span.evicted.is_not(None) & (span.lost_since < span.ended)
+    lost = case((is_lost, span.ended - span.lost_since), else_=0.0) / 3600
+    same = span.key, span.devices, span.gpus, span.cpus
+    return select(*same, func.sum(held), func.sum(lost)).group_by(*same)
+
+
+def _add_hours(row: UsageRow, devices: str | None, gpus: float, cpus: float, held: float, lost: float) -> None:
+    """Add to a row the hours of pods that each had these `devices` (as JSON), GPUs and CPUs."""
+    row.gpu_hours += gpus * held
+    row.cpu_hours += cpus * held
+    row.lost_gpu_hours += gpus * lost
+    row.lost_cpu_hours += cpus * lost
+    for name, count in (msgspec.json.decode(devices) if devices else {UNKNOWN: gpus}).items():
+        if count:
+            row.resource_hours[name] = row.resource_hours.get(name, 0.0) + count * held
+
+
+def _resources(rows: list[UsageRow]) -> list[str]:
+    """Return the resources that the rows have, or none if their hours would only repeat the GPU-hours."""
+    names = {name for row in rows for name in row.resource_hours}
+    are_gpus = all(isclose(sum(row.resource_hours.values()), row.gpu_hours) for row in rows)
+    return [] if are_gpus and len(names - {UNKNOWN}) <= 1 else sorted(names)
 
 
 def _hardware(spans: Subquery, since: float) -> Executable:
@@ -208,14 +245,17 @@ def _hardware(spans: Subquery, since: float) -> Executable:
 
 
 def _loads(spans: Subquery, since: float, until: float) -> Executable:
-    statement = select(spans.c.key, *load_sums(spans.c.gpus, since, until))
+    statement = select(spans.c.key, *load_sums(spans.c.gpus, spans.c.since, spans.c.until))
     statement = statement.join_from(readings, spans, readings.c.run == spans.c.uid)
-    return statement.where(readings.c.until > since, readings.c.since < until).group_by(spans.c.key)
+    statement = statement.where(readings.c.until > since, readings.c.since < until)  # for the index
+    return statement.where(readings.c.until > spans.c.since, readings.c.since < spans.c.until).group_by(spans.c.key)
 
 
 def _evictions(spans: Subquery, since: float, until: float) -> Executable:
     span = spans.c
-    each = select(span.key, span.job, span.evicted).where(span.evicted >= since, span.evicted < until)
+    each = select(span.key, span.job, span.evicted).where(
+        span.evicted >= since, span.evicted < until, span.has_eviction
+    )
     key = each.distinct().subquery().c.key
     return select(key, func.count()).group_by(key)
 

@@ -9,7 +9,7 @@ from sqlalchemy import Connection, Engine, Insert, Table, bindparam, exists, fun
 from sqlalchemy.dialects import postgresql, sqlite
 
 from vcsched.history.records import OPEN, Batch, JobRecord, RunRecord
-from vcsched.history.store.tables import coverage, gaps, jobs, namespaces, objects, readings, runs
+from vcsched.history.store.tables import bookings, coverage, gaps, jobs, namespaces, objects, readings, runs
 
 EXPIRED_AT_ONCE = 2_000
 _UIDS_AT_ONCE = 500
@@ -21,9 +21,15 @@ def write(engine: Engine, batch: Batch) -> None:
         _put(db, jobs, batch.jobs)
         _put(db, runs, batch.runs)
         _put(db, readings, batch.readings)
+        _put(db, bookings, batch.bookings)
         _put(db, gaps, batch.gaps)
         _put(db, objects, {key: body and {"key": key, "body": body} for key, body in batch.objects.items()})
-        _put(db, namespaces, {job.namespace: {"name": job.namespace} for job in batch.jobs.values() if job})
+        if names := {job.namespace for job in batch.jobs.values() if job}:
+            db.execute(
+                _insert(db.dialect.name, namespaces).on_conflict_do_nothing(), [{"name": each} for each in names]
+            )
+        if created := [{"key": name, "created": at} for name, at in batch.namespaces.items()]:
+            db.execute(namespaces.update().where(namespaces.c.name == bindparam("key")), created)
         if batch.seen is not None:
             db.execute(coverage.update().values(since=func.coalesce(coverage.c.since, batch.seen), seen=batch.seen))
 
@@ -36,13 +42,17 @@ def _put(db: Connection, table: Table, by_key: Mapping[Any, object]) -> None:
         db.execute(_upsert(db.dialect.name, table), msgspec.to_builtins(rows))
 
 
+def _insert(dialect: str, table: Table) -> sqlite.Insert | postgresql.Insert:
+    return sqlite.insert(table) if dialect == "sqlite" else postgresql.insert(table)
+
+
 @cache
 def _upsert(dialect: str, table: Table) -> Insert:
     """Return the upsert statement for a table.
 
     It is cached, since building it takes longer than writing a usual batch.
     """
-    insert = sqlite.insert(table) if dialect == "sqlite" else postgresql.insert(table)
+    insert = _insert(dialect, table)
     return insert.on_conflict_do_update(index_elements=table.primary_key, set_=dict(insert.excluded.items()))
 
 
@@ -106,6 +116,7 @@ def expire(engine: Engine, before: float) -> bool:
         if uids:
             db.execute(readings.delete().where(readings.c.run.in_(select(runs.c.uid).where(runs.c.job.in_(uids)))))
             db.execute(runs.delete().where(runs.c.job.in_(uids)))
+            db.execute(bookings.delete().where(bookings.c.job.in_(uids)))
             db.execute(jobs.delete().where(jobs.c.uid.in_(uids)))
             db.execute(namespaces.delete().where(~exists().where(jobs.c.namespace == namespaces.c.name)))
         return len(uids) == EXPIRED_AT_ONCE

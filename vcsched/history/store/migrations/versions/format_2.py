@@ -1,4 +1,4 @@
-"""Adds the readings of GPUs. The table exists already in a database that `migrate` has marked as format 1 again."""
+"""Adds the readings of GPUs. The table exists already in a database that was marked as format 1 again."""
 
 from alembic import op
 from sqlalchemy import Column, Double, Text

@@ -379,6 +379,17 @@ def test_the_history_has_timelines_and_usage_and_names_stay_text(page: Page, add
     assert ODD in look(page, address, "usage?by=user&days=30")
 
 
+def test_the_usage_has_a_column_for_each_resource(page: Page, address: str) -> None:
+    sums = told(address, "history/usage") | {"resources": ["google.com/tpu"]}
+    sums["rows"][0]["resourceHours"] = {"google.com/tpu": 731}
+    page.route("**/api/history/usage*", lambda route: route.fulfill(json=sums))
+
+    look(page, address, "usage")
+
+    expect(page.get_by_label("Sums").locator("tr > :last-child").first).to_contain_text("google.com/tpu")
+    expect(page.get_by_label("Sums").locator("td:last-child").first).to_have_text("731")
+
+
 def test_the_load_of_gpus_is_shown_only_where_it_has_readings(page: Page, address: str) -> None:
     views = "jobs?state=runs", "history", "usage"
     assert not any("utilisation" in look(page, address, view).lower() for view in views)

@@ -44,7 +44,7 @@ export async function usage({ query }) {
     </div>
     ${storage(answer)} ${gaps(answer, since)}
     ${rows.length
-      ? [charts(rows.slice(0, CHARTS), unit, answer, barHours), sums(rows, unit, GROUPS[group] + (byType ? ", GPU type" : ""))]
+      ? [charts(rows.slice(0, CHARTS), unit, answer, barHours), sums(rows, unit, GROUPS[group] + (byType ? ", GPU type" : ""), answer.resources)]
       : html`<p class="sheet first">No jobs.</p>`}
   `;
 }
@@ -101,10 +101,11 @@ function charts(rows, unit, { since, until }, barHours) {
 const hasLoad = (rows) => rows.some((row) => "gpuUtilization" in row);
 const loadCells = (row) => (hasLoad([row]) ? [`${Math.round(row.gpuUtilization)}%`, number(row.idleGpuHours)] : ["–", "–"]);
 
-const sums = (rows, unit, grouping) => html`<section class="sheet sums" aria-label="Sums" tabindex="0">
+const sums = (rows, unit, grouping, resources) => html`<section class="sheet sums" aria-label="Sums" tabindex="0">
   <table>
     <tr>
       ${[grouping, "Jobs", UNITS[unit], "Lost", "Evictions", "Mean wait", "Longest wait", ...(hasLoad(rows) ? LOAD : [])].map((title) => html`<th>${title}</th>`)}
+      ${resources.map((name) => html`<th>Hours of ${name}</th>`)}
     </tr>
     ${rows.map(
       (row) => html`<tr>
@@ -112,6 +113,7 @@ const sums = (rows, unit, grouping) => html`<section class="sheet sums" aria-lab
         ${[row.jobs, row[unit], row[LOST[unit]], row.evictions].map((value) => html`<td>${number(value)}</td>`)}
         ${[row.meanWaitSeconds, row.maxWaitSeconds].map((seconds) => html`<td>${row.started ? age(Math.round(seconds)) : "–"}</td>`)}
         ${hasLoad(rows) ? loadCells(row).map((text) => html`<td>${text}</td>`) : ""}
+        ${resources.map((name) => html`<td>${number(row.resourceHours[name] ?? 0)}</td>`)}
       </tr>`,
     )}
   </table>

@@ -152,6 +152,7 @@ def test_jobs_and_history_survive_a_refused_upgrade_an_upgrade_and_a_rollback(st
     assert [ended(name)["state"] for name in ("long", "waiting")] == ["Cancelled", "Completed"]
     assert [pod["status"]["containerStatuses"][0]["restartCount"] for pod in live(OURS, SYSTEM)] == [0] * 5
 
+    kubectl("exec", "deployment/vcsched-history", "--", "vcsched", "history", "--allow-rollback", namespace=SYSTEM)
     follow("Roll back")
     wait_for_image(PREVIOUS_IMAGE)
     trains("rolled-back")

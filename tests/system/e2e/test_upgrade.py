@@ -184,6 +184,8 @@ def test_jobs_keep_running_through_an_upgrade_and_a_rollback(tmp_path_factory):
         }
         records = site.recorded()
 
+        database = f"--database=sqlite:///{site.folder}/history.db"
+        subprocess.run([sys.executable, "-m", "vcsched", "history", "--allow-rollback", database], check=True)
         follow("Roll back")
 
         assert site.roll_out() == {LAST_RELEASE}

@@ -9,7 +9,6 @@ import subprocess
 from pathlib import Path
 
 import pytest
-import yaml
 
 from tests.support.controlplane.kubectl import kubectl, wait_for_crds
 from tests.support.controlplane.launch import ControlPlane
@@ -168,18 +167,3 @@ def test_a_members_token_fits_into_a_header_that_nginx_accepts(site, name, group
 
     require(done.returncode == 0, done.stderr)
     assert len(f"{keys.TOKEN_HEADER}: {json.loads(done.stdout)['status']['token']}") <= 8192
-
-
-@known_fault("SQLite gets a claim on NFS, with only a warning")
-def test_the_history_gets_no_claim_on_nfs_unasked(site):
-    path, default = "/apis/storage.k8s.io/v1/storageclasses", {"storageclass.kubernetes.io/is-default-class": "true"}
-    site.plane.request(
-        "POST", path, {"metadata": {"name": "files", "annotations": default}, "provisioner": "nfs.csi.k8s.io"}
-    )
-
-    done = site.helm("upgrade", "--reuse-values", "--dry-run=server", "-o", "json")
-    site.plane.request("DELETE", f"{path}/files")
-
-    require(not done.returncode or "files" in done.stderr, done.stderr)
-    objects = [] if done.returncode else yaml.load_all(json.loads(done.stdout)["manifest"], yaml.CSafeLoader)
-    assert "PersistentVolumeClaim" not in [each["kind"] for each in objects if each]

@@ -1,4 +1,4 @@
-"""What the chart renders for the history. tests/system/e2e/test_history.py has what depends on the cluster."""
+"""What the chart renders for the history. tests/system/e2e/test_history_storage.py has what depends on the cluster."""
 
 import pytest
 import yaml
@@ -6,7 +6,6 @@ from click.testing import CliRunner
 
 from tests.support.deploy.chart_parts import container
 from tests.support.deploy.rendering import CHART, RenderError, chart, rights
-from tests.system.week.faults.marks import known_fault
 from vcsched.cli.history import history
 from vcsched.history.app import LOGIN_VARIABLE
 from vcsched.history.settings import Settings
@@ -27,7 +26,7 @@ def test_one_replica_is_recreated_and_only_reads_the_cluster():
 
 
 def test_the_history_may_delete_jobs_only_when_it_is_told_to():
-    objects = chart(custom={"history_delete_finished_after_days": 30, "history_volume_enable": True})
+    objects = chart(custom={"history_delete_finished_after_days": 30})
 
     more = rights(objects["ClusterRole/vcsched-history"]) - rights(chart()["ClusterRole/vcsched-history"])
     flags = history.make_context("history", [*container(objects[HISTORY])["args"], "--database=x"]).params
@@ -67,21 +66,19 @@ def test_the_credentials_for_prometheus_are_mounted_and_are_in_no_argument(datab
     assert "second" not in str(refused.value)
 
 
-@pytest.mark.parametrize("more", [{}, {"history_volume_enable": True, "history_retention_days": 30}])
-def test_jobs_are_not_deleted_if_their_records_would_be_lost_first(more):
-    flags = ["--retention-days=30"] if more else ["--temporary-storage"]
-
+def test_jobs_are_not_deleted_if_their_records_would_be_lost_first():
     with pytest.raises(RenderError, match="history_delete_finished_after_days"):
-        chart(custom={"history_delete_finished_after_days": 30, **more})
-    assert CliRunner().invoke(history, ["--database=x", "--delete-finished-after-days=30", *flags]).exit_code == 2
+        chart(custom={"history_delete_finished_after_days": 30, "history_retention_days": 30})
+    for flag in "--retention-days=30", "--temporary-storage":
+        assert CliRunner().invoke(history, ["--database=x", "--delete-finished-after-days=30", flag]).exit_code == 2
 
 
 def test_the_chart_compares_the_deletion_with_the_history_s_default_retention():
-    lasting, days = {"history_volume_enable": True}, Settings.retention_days
+    days = Settings.retention_days
 
-    assert HISTORY in chart(custom={"history_delete_finished_after_days": days - 1, **lasting})
+    assert HISTORY in chart(custom={"history_delete_finished_after_days": days - 1})
     with pytest.raises(RenderError, match="history_retention_days"):
-        chart(custom={"history_delete_finished_after_days": days, **lasting})
+        chart(custom={"history_delete_finished_after_days": days})
 
 
 def test_the_values_of_a_release_without_history_give_the_same_objects():
@@ -102,13 +99,6 @@ def test_a_named_class_gives_a_claim_and_a_database_secret_none():
     assert {"name": "database", "secret": secret} in objects[HISTORY]["spec"]["template"]["spec"]["volumes"]
 
 
-@pytest.mark.parametrize("custom", [{}, {"history_storage_class": "ssd"}, {"history_database_secret": "db"}])
-def test_the_history_is_told_that_its_storage_is_temporary_only_without_a_claim_or_a_database(custom):
-    arguments = container(chart(custom=custom)[HISTORY])["args"]
-
-    assert history.make_context("history", [*arguments, "--database=x"]).params["temporary_storage"] == (not custom)
-
-
 def test_the_history_gets_the_schedulers_flags_that_define_a_job():
     objects = chart(custom={"scheduler_name": ["a", "b"], "scheduler_extra_args": ["--default-queue", "q"]})
 
@@ -118,11 +108,10 @@ def test_the_history_gets_the_schedulers_flags_that_define_a_job():
     assert flags["gangs_from"] == ("groups", "owners")
 
 
-@known_fault("without a known StorageClass, the database is on an emptyDir")
-def test_the_history_is_not_put_on_temporary_storage_unasked():
+def test_a_chart_that_is_rendered_without_a_cluster_has_the_history_on_a_claim():
     """`helm template`, as Argo CD runs it, sees no StorageClass."""
-    deployment = chart().get(HISTORY)
+    objects = chart()
 
-    assert deployment is None or any(
-        "persistentVolumeClaim" in each for each in deployment["spec"]["template"]["spec"]["volumes"]
-    )
+    (mount,) = [each["name"] for each in container(objects[HISTORY])["volumeMounts"] if each["mountPath"] == "/data"]
+    volume = {"name": mount, "persistentVolumeClaim": {"claimName": objects[CLAIM]["metadata"]["name"]}}
+    assert volume in objects[HISTORY]["spec"]["template"]["spec"]["volumes"]

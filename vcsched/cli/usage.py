@@ -25,8 +25,8 @@ _SUMS = ("jobs", *_HOURS, "evictions", "started")
 _WAITS = ("meanWaitSeconds", "maxWaitSeconds")
 _HARDWARE = {"hardwareLostGpuHours": "HW-LOST-GPU-H", "hardwareLostCpuHours": "HW-LOST-CPU-H"}
 _TEMPORARY = (
-    "the history is on temporary storage, and is erased whenever its pod is replaced; an administrator can set"
-    " custom.history_storage_class or custom.history_database_secret"
+    "the history is on temporary storage, and is erased whenever its pod is replaced; an administrator can give"
+    " it a volume or a database"
 )
 
 

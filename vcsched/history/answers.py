@@ -1,8 +1,8 @@
 """The answers of the history, with their routes and query parameters.
 
 The scheduler serves these routes on the same port as `/jobs`, and below `/api` on the web page's port. Access is
-checked as for `/jobs`. Further errors are 400 for a bad parameter, 501 if the scheduler has no `--history-url`, and 503
-if the history or its database is down.
+checked as for `/jobs`. Further errors are 400 for a bad parameter, 501 if the history is off, and 503 if the history
+or its database is down.
 
 Times are Unix seconds. `since` and `until` bound a period, by default from the oldest record to now. The *filters* are
 `namespace`, `queue`, `user` and `selector` (on labels). An empty parameter counts as absent. Only the jobs of

@@ -19,7 +19,7 @@ from sqlalchemy.exc import SQLAlchemyError
 from vcsched.history import metrics
 from vcsched.history.access import Reader, is_local
 from vcsched.history.recording import Recording
-from vcsched.history.server import answer_routes
+from vcsched.history.server import answer_routes, refusing_routes
 from vcsched.history.settings import Address, Settings
 from vcsched.history.store.database import (
     UnusableDatabaseError,
@@ -29,6 +29,7 @@ from vcsched.history.store.database import (
     engine_of_file,
     used_part_of_volume,
 )
+from vcsched.history.store.file_system import refusal
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.http.login import Login
@@ -78,9 +79,12 @@ async def _run(settings: Settings) -> None:
     login = Login.load(settings.kubeconfig, "")
     client = Client(login, qps=50, burst=100)
     recording = Recording(engine, client, settings)
+    # The process stays up and ready, so that the installation succeeds, and users learn why there is no history.
+    if refused := refusal(engine):
+        log.error("%s", refused)
 
     async def health(request: web.Request) -> web.Response:
-        lack = recording.lacking() if request.path == "/readyz" else ""
+        lack = recording.lacking() if request.path == "/readyz" and not refused else ""
         return web.Response(status=503, text=f"not ready: {lack}\n") if lack else web.Response(text="ok")
 
     async with AsyncExitStack() as stack:
@@ -90,12 +94,13 @@ async def _run(settings: Settings) -> None:
         stack.callback(asyncio.create_task(login.keep_fresh()).cancel)
         admits = Reader(client, settings.reader).admits if settings.reader else is_local
         answers = answer_routes(engine, admits, recording.unwritten_gap, is_temporary=settings.temporary_storage)
+        answers = refusing_routes(refused) if refused else answers
         await _serve(stack, settings.address, [*answers, web.get("/healthz", health), web.get("/readyz", health)])
         await _serve(stack, settings.listen_address, [web.get("/metrics", _metrics)])
         if settings.secure_address is not None:
             guarded = Scrapers(partial(may_scrape, client)).route(_metrics)
             await _serve(stack, settings.secure_address, [*answers, guarded], tls_context(settings.secure_cert_dir))
-        running = asyncio.create_task(recording.run())
+        running = asyncio.create_task(asyncio.Event().wait() if refused else recording.run())
         for number in (signal.SIGTERM, signal.SIGINT):
             asyncio.get_running_loop().add_signal_handler(number, running.cancel)
         with suppress(asyncio.CancelledError):

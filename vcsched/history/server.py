@@ -41,6 +41,15 @@ class _Posted(msgspec.Struct):
     visible: list[str] | None
 
 
+def refusing_routes(reason: str) -> list[web.RouteDef]:
+    """Return the routes of a history that records nothing. Each answers with the `reason`."""
+
+    async def refuse(_: web.Request) -> web.Response:
+        return web.Response(status=501, text=reason)
+
+    return [web.post(f"/history/{name}", refuse) for name in ANSWERS]
+
+
 def answer_routes(
     engine: Engine, admits: Admits, open_gap: Callable[[], str] = lambda: "", *, is_temporary: bool = False
 ) -> list[web.RouteDef]:

@@ -1,3 +1,4 @@
+{{- include "vcsched.checkHistoryStorage" . }}
 {{- if include "vcsched.hasHistory" . }}
 {{- /* For the shared templates: one replica that is recreated, and a group that may write to the volume. */}}
 {{- $values := toJson .Values | fromJson }}
@@ -10,7 +11,7 @@
 {{- end }}
 {{- $root := dict "Values" $values "Release" .Release "Chart" .Chart "Files" .Files "Capabilities" .Capabilities }}
 {{- $this := dict "root" $root "component" "history" "prefix" "history" }}
-{{- $claim := include "vcsched.historyClaim" . }}
+{{- $claim := and (not $custom.history_database_secret) (include "vcsched.historyStorage" . | fromJson).claim }}
 {{- $login := and $custom.history_prometheus_url $custom.history_prometheus_secret }}
 {{- with $claim }}
 apiVersion: v1
@@ -19,7 +20,7 @@ kind: PersistentVolumeClaim
   annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
-spec: {{ . }}
+spec: {{ toJson . }}
 ---
 {{- end }}
 apiVersion: v1
@@ -43,12 +44,9 @@ spec:
             - --listen-address=:8081
             {{- end }}
             {{- include "vcsched.tlsFlags" . | nindent 12 }}
-            {{- if not (or $claim $custom.history_database_secret) }}
-            - --temporary-storage
-            {{- end }}
             {{- with $custom.history_delete_finished_after_days }}
-            {{- if or (not (or $claim $custom.history_database_secret)) (ge (int .) (int ($custom.history_retention_days | default 400))) }}
-            {{- fail "custom.history_delete_finished_after_days: the record must outlast the job; give the history a volume or a database, and write fewer days than custom.history_retention_days" }}
+            {{- if ge (int .) (int ($custom.history_retention_days | default 400)) }}
+            {{- fail "custom.history_delete_finished_after_days: the record must outlast the job; write fewer days than custom.history_retention_days" }}
             {{- end }}
             - --delete-finished-after-days={{ int . }}
             {{- end }}

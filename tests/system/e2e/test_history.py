@@ -85,7 +85,7 @@ def test_with_the_charts_rights_a_job_that_ended_long_ago_is_recorded_and_delete
         ends = [{"type": kind, "status": "True", "lastTransitionTime": at} for kind in ("FailureTarget", "Failed")]
         installed.request("PUT", f"{path}/{name}/status", job | {"status": {"startTime": at, "conditions": ends}})
 
-    objects = chart(custom={"history_delete_finished_after_days": 7, "history_volume_enable": True})
+    objects = chart(custom={"history_delete_finished_after_days": 7})
     kinds, role = ("ServiceAccount", "ClusterRole", "ClusterRoleBinding"), tmp_path / "role.yaml"
     role.write_text(yaml.safe_dump_all(objects[f"{kind}/{NAME}"] for kind in kinds))
     kubectl("apply", "-f", str(role))
@@ -107,50 +107,10 @@ def test_with_the_charts_rights_a_job_that_ended_long_ago_is_recorded_and_delete
         kubectl("delete", "-f", str(role))
 
 
-def test_the_claim_comes_with_a_default_class_and_outlasts_it_and_the_release(installed, kubectl, tmp_path):
-    def helm(*arguments):
-        command = [program("helm"), *arguments, "-n", "claims", f"--kubeconfig={installed.admin}"]
-        return subprocess.check_output(command, env={"HOME": str(tmp_path)}, text=True)
-
-    values = "--set=custom.crds_enable=false,custom.controller_enable=false,custom.history_enable=true"
-    assert "history will not last" in helm("install", "claims", CHART, "--create-namespace", values)
-    meta = {"name": "usual", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
-    installed.request("POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": meta, "provisioner": "none"})
-    try:
-        assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values", "--no-hooks")
-    finally:
-        kubectl("delete", "storageclass", "usual")
-    assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values", "--no-hooks")
-
-    helm("uninstall", "claims")
-
-    claim = installed.request("GET", "/api/v1/namespaces/claims/persistentvolumeclaims/claims-history")
-    assert "deletionTimestamp" not in claim["metadata"]
-    kubectl("-n", "claims", "patch", "pvc", "claims-history", "-p", '{"metadata": {"finalizers": null}}')
-    kubectl("-n", "claims", "delete", "pvc", "claims-history")
-
-
-@pytest.mark.parametrize(("chosen", "warns"), [("", True), ("files", True), ("disks", False)])
-def test_the_notes_warn_of_a_claim_on_nfs(installed, kubectl, tmp_path, chosen, warns):
-    for name, provisioner, is_default in ("files", "nfs.csi.k8s.io", "true"), ("disks", "ebs.csi.aws.com", "false"):
-        meta = {"name": name, "annotations": {"storageclass.kubernetes.io/is-default-class": is_default}}
-        installed.request(
-            "POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": meta, "provisioner": provisioner}
-        )
-    values = "crds_enable=false", "controller_enable=false", "history_enable=true", f"history_storage_class={chosen}"
-    command = [program("helm"), "install", "notes", CHART, "--dry-run=server", f"--kubeconfig={installed.admin}"]
-    command += [f"--set=custom.{each}" for each in values]
-    try:
-        said = subprocess.check_output(command, env={"HOME": str(tmp_path)}, text=True)
-    finally:
-        kubectl("delete", "storageclass", "files", "disks")
-
-    assert ("is a network file system" in said) == warns
-
-
 def test_the_history_takes_no_unchecked_user_if_the_policy_was_installed_by_hand(installed, kubectl, tmp_path):
     command = [program("helm"), "install", "users", CHART, "--dry-run=server", f"--kubeconfig={installed.admin}"]
     command.append("--set=custom.crds_enable=false,custom.controller_enable=false,custom.history_enable=true")
+    command.append("--set=custom.history_storage_class=disks")
     policy = str(DEPLOY / "admission" / "users")
 
     def reads_the_hubs_user():

@@ -16,13 +16,18 @@ from vcsched.daemon.http.server import Asked, Route
 from vcsched.daemon.http.sight import Listable, Sights
 
 TIMEOUT = aiohttp.ClientTimeout(total=45.0, connect=3.0)
+_IF_PENDING = "if its pod waits for a volume, an administrator can set custom.history_storage_class"
 _ADDITION_TIMEOUT = aiohttp.ClientTimeout(total=2.0)  # `jobs` and `explain` go on without the load of GPUs
 MOST_WAITING = 16
 """The most requests that may wait for the history.
 
 Further ones are refused, so that a stalled history cannot use up the scheduler's connections.
 """
-_OFF = "job history is off: the scheduler has no --history-url, which the chart sets with custom.history_enable"
+_OFF = (
+    "job history is off: the scheduler has no --history-url. The chart installs a history only if it has storage, and"
+    " custom.history_enable is not false; an administrator can set custom.history_storage_class to block storage, or"
+    " custom.history_database_secret for PostgreSQL"
+)
 
 
 class HistoryProxy:
@@ -75,7 +80,8 @@ class HistoryProxy:
             ) as reply:
                 body = await reply.read()
         except aiohttp.ClientConnectorError as error:
-            raise Refused(f"the history is unavailable: no connection to {self._url}: {error.os_error}", 503) from None
+            text = f"no connection to {self._url}: {error.os_error}; {_IF_PENDING}"
+            raise Refused(f"the history is unavailable: {text}", 503) from None
         except (aiohttp.ClientError, OSError) as error:
             raise Refused(f"the history is unavailable: {str(error) or 'no answer in time'}", 503) from None
         finally:
@@ -83,6 +89,6 @@ class HistoryProxy:
         if reply.status == 200:
             return body
         text = body[:500].decode(errors="replace")
-        if reply.status in (400, 404):
+        if reply.status in (400, 404, 501):
             raise Refused(text, reply.status)
         raise Refused(f"the history is unavailable: {text}", 503)

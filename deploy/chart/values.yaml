@@ -90,9 +90,7 @@ custom:
   history_prometheus_url: ""
   history_prometheus_secret: "" # a Secret with its credentials: the key `token`, or `username` and `password`
   history_database_secret: "" # a Secret whose key `uri` has a PostgreSQL URL; default: SQLite
-  # A claim for SQLite. Default: on if a StorageClass is named or is the cluster's default, or if the claim exists.
-  # `helm template` and Argo CD cannot see the cluster: there, set this to true or name a class.
-  history_volume_enable: ~
+  # Block storage for SQLite's claim. Default: the cluster's default class. Without either, no history is installed.
   history_storage_class: ""
   history_volume_size: ~ # default: 10Gi
 

@@ -58,7 +58,6 @@ SERIES = {
         "vcsched_history_unmeasured_gpu_pods": ("3x40", "3x40"),
         "vcsched_history_measured_gpu_pods": ("1x40", "0x40"),
     },
-    "VcschedHistoryOnTemporaryStorage": {"vcsched_history_temporary_storage": ("1x20 0x20", "1x40")},
     "VcschedHistoryVolumeFilling": {"vcsched_history_volume_used_ratio": ("0.8x40", "0.9x40")},
     "VcschedHistoryRestarting": RESTARTS,
     "VcschedHistoryMemoryNearLimit": MEMORY,

@@ -122,11 +122,6 @@
   for: 15m
   severity: warning
   summary: The history has a Prometheus, but no readings for any of the pods that hold GPUs.
-- alert: VcschedHistoryOnTemporaryStorage
-  expr: max(vcsched_history_temporary_storage{ {{- $history -}} }) == 1
-  for: 15m
-  severity: warning
-  summary: Job history is on temporary storage, and is erased when its pod is replaced.
 - alert: VcschedHistoryVolumeFilling
   expr: max(vcsched_history_volume_used_ratio{ {{- $history -}} }) > 0.85
   for: 15m

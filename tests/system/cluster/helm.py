@@ -1,6 +1,7 @@
 """Installs the chart and runs a first job."""
 
 from tests.system.cluster.kubectl import IMAGE, ROOT, SYSTEM, apply, container, get, kubectl, run, wait
+from tests.system.cluster.own_nodes import STATE, offer_disk
 
 DEPLOYMENTS = "vcsched-scheduler", "vcsched-controllers"
 
@@ -34,6 +35,8 @@ def helm(*arguments, **options):
 
 
 def install(*flags, checkout=ROOT, image=IMAGE):
+    if STATE:
+        offer_disk()
     name, _, tag = image.rpartition(":")
     values = f"basic.scheduler_image_name={name},basic.image_tag_version={tag},custom.cluster_size=small"
     helm("install", "vcsched", checkout / "deploy/chart", "--set-string", values, "--wait", "--timeout=5m", *flags)

@@ -1,11 +1,23 @@
-"""The nodes that `nodes/up.sh` starts, and a volume on them."""
+"""The nodes that `nodes/up.sh` starts, and volumes on them."""
 
 import os
+import tempfile
+from pathlib import Path
 
 from tests.system.cluster.kubectl import ROOT, apply
 
 STATE, TORCH = os.environ.get("VCSCHED_TEST_STATE"), os.environ.get("TORCH")
 NODES = ROOT / "tests/system/cluster/nodes"
+
+
+def offer_disk():
+    """Add an empty volume of the default StorageClass, as kind would provision it. It is a folder of the machine."""
+    (folder := Path(tempfile.mkdtemp(prefix="disk-"))).chmod(0o777)
+    meta = {"name": "disks", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
+    disks = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubernetes.io/no-provisioner"}
+    spec = {"storageClassName": "disks", "accessModes": ["ReadWriteOnce"], "capacity": {"storage": "10Gi"}}
+    disk = {"apiVersion": "v1", "kind": "PersistentVolume", "spec": spec | {"hostPath": {"path": str(folder)}}}
+    apply(disks | {"metadata": meta}, disk | {"metadata": {"name": f"disk-{folder.stat().st_ino}"}})
 
 
 def volume(name, folder):

@@ -163,8 +163,12 @@ def test_a_history_without_a_volume_is_carried_over_by_its_backup(follow):
     install(SMALL, "--set=custom.history_volume_enable=false", checkout=PREVIOUS, image=PREVIOUS_IMAGE)
     first, started = recorded_and_deleted("first"), start_jobs()
 
-    for heading in ("Back up the history", "Upgrade with Helm", "Restore the history"):
-        follow(heading)
+    follow("Back up the history")
+    usual = get("storageclasses")[0]["metadata"]["name"]
+    values = f"custom.history_volume_enable=null,custom.history_storage_class={usual}"
+    helm("upgrade", "vcsched", PREVIOUS / "deploy/chart", "--reset-then-reuse-values", "--set", values, "--wait")
+    follow("Upgrade with Helm")
+    follow("Restore the history")
 
     wait(lambda: live("app.kubernetes.io/component=history", SYSTEM)[0]["status"]["containerStatuses"][0]["lastState"])
     rolled_out("vcsched-history")

@@ -31,6 +31,7 @@ pytestmark = pytest.mark.controlplane
 
 JOBS = "vision"
 VALUES = {"user_access": {"grants": [{"namespace": JOBS, "subjects": [{"kind": "Group", "name": "team"}]}]}}
+VALUES |= {"custom": {"history_storage_class": "disks"}}
 VCJOBS = f"/apis/batch.volcano.sh/v1alpha1/namespaces/{JOBS}/jobs"
 
 

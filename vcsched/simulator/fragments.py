@@ -10,6 +10,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from decimal import Decimal
 from typing import Any, TypedDict
 
+from vcsched.conf.duration import duration_s
+
 Obj = dict[str, Any]
 Amount = int | float | str
 
@@ -251,3 +253,11 @@ def _spread(spread: str | Sequence[Obj], own_labels: Mapping[str, str]) -> list[
         "labelSelector": {"matchLabels": dict(own_labels)},
     }
     return [constraint]
+
+
+def run_time_s(text: str) -> float | None:
+    """Return the seconds that a value of `RUN_SECONDS` states, as a number or a duration, or None if it is neither."""
+    try:
+        return seconds if (seconds := float(text)) >= 0 else None
+    except ValueError:
+        return duration_s(text)

@@ -23,7 +23,7 @@ from functools import lru_cache
 from math import inf
 from typing import Literal
 
-from vcsched.simulator.fragments import EXIT_CODE, RUN_SECONDS
+from vcsched.simulator.fragments import EXIT_CODE, RUN_SECONDS, run_time_s
 from vcsched.simulator.storage.admission import condition, set_condition
 from vcsched.simulator.storage.registry import NODES, PODS, Registry
 from vcsched.simulator.storage.store import Change, Obj, Table
@@ -149,10 +149,8 @@ def _grace_s(pod: Obj) -> float:
 
 def _seconds(pod: Obj, otherwise: float | None) -> float | None:
     text = (pod["metadata"].get("annotations") or {}).get(RUN_SECONDS)
-    try:
-        return otherwise if text is None else float(text)
-    except ValueError:
-        return otherwise
+    seconds = None if text is None else run_time_s(text)
+    return otherwise if seconds is None else seconds
 
 
 def _running(pod: Obj, now: str) -> Obj:

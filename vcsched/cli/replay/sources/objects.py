@@ -17,6 +17,7 @@ from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.text import text_of
 from vcsched.cli.replay.sources.values import LONGEST_S
 from vcsched.cli.replay.workload import START, Arrival, Workload, in_order, queue
+from vcsched.conf.duration import length
 from vcsched.kube import yaml_text
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.kube.objects import (
@@ -34,7 +35,7 @@ from vcsched.kube.objects import (
 from vcsched.kube.objects.pod import PodStatus
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.volumes.uses import claims_of
-from vcsched.simulator.fragments import RUN_SECONDS
+from vcsched.simulator.fragments import RUN_SECONDS, run_time_s
 
 ELSE_S = 3600.0
 FOREIGN = ("", "default-scheduler")
@@ -113,11 +114,14 @@ def _made(pods: list[Pod]) -> float:
 
 
 def _length(pod: Pod) -> float:
-    said = pod.metadata.annotations.get(RUN_SECONDS) or pod.spec.active_deadline_seconds
-    try:
-        return float(said) if said and 0 <= float(said) <= LONGEST_S else ELSE_S
-    except ValueError:
-        return ELSE_S
+    if (text := pod.metadata.annotations.get(RUN_SECONDS)) is None:
+        return min(LONGEST_S, pod.spec.active_deadline_seconds or ELSE_S)
+    if (seconds := run_time_s(text)) is None or seconds > LONGEST_S:
+        raise SourceError(
+            f"pod {key_of(pod)}: {RUN_SECONDS} is {text[:40]!r}; write seconds or a duration, such as 600 or 10m,"
+            f" of at most {length(LONGEST_S)}"
+        )
+    return seconds
 
 
 def _lacks_claims(pod: Pod, claims: Container[tuple[str, str]]) -> bool:

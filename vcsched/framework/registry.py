@@ -73,6 +73,10 @@ class Registry:
         """Return the names of all plugins that the configuration may list in a tier."""
         return _modules_of(_PLUGINS).union(self._packaged, self._custom)
 
+    def is_built_in(self, name: str) -> bool:
+        """Return whether a plugin is one of vcsched's own, and no other plugin replaces it."""
+        return name in _modules_of(_PLUGINS) and name not in self._packaged and name not in self._custom
+
     def action_names(self) -> frozenset[str]:
         """Return the names of all actions that the configuration may list in `actions`."""
         return _modules_of(_ACTIONS) - _USED_BY_ACTIONS

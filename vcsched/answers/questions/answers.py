@@ -5,6 +5,7 @@ from typing import Any
 
 from vcsched.answers.questions import board, node_map
 from vcsched.answers.questions.capacity import capacity
+from vcsched.answers.questions.configuration import configuration
 from vcsched.answers.questions.explain import explain, explain_all
 from vcsched.answers.questions.maintenance import maintenance
 from vcsched.answers.questions.questions import Answer, tried
@@ -45,6 +46,7 @@ def answers(directory: str) -> Mapping[str, Answer]:
         "queues": queues,
         "waiting": tried(explain_all),
         "namespaces": namespaces,
+        "configuration": configuration,
         "overview": tried(board.overview),
         "nodes": tried(node_map.nodes),
         "node": node_map.node_detail,

@@ -106,7 +106,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
     """Return the routes of all questions.
 
     They are `/explain?kind=…&key=…`, `/helps?key=…`, `/plan`, `/queues?resource=…`, `/when?key=…`, `/jobs`,
-    `/nodes?by=…`, `/maintenance?start=…` and `/record?seconds=…`.
+    `/nodes?by=…`, `/maintenance?start=…`, `/configuration` and `/record?seconds=…`.
     """
 
     async def explain(asked: Asked) -> Any:
@@ -176,6 +176,9 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         args = {"start": int(start), "nodes": sorted(set(asked.body.split())), "hidden": sight.hidden}
         return await told(ask, "maintenance", args)
 
+    async def configuration(asked: Asked) -> Any:
+        return await told(ask, "configuration", {"hidden": (await sight_of(asked, "", see)).hidden})
+
     async def record(asked: Asked) -> Any:
         if (await sight_of(asked, "", see)).hidden:
             raise Refused("you may not list the PodGroups of all namespaces, which a recording has", 403)
@@ -186,7 +189,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
             raise Refused("give seconds=NUMBER", 400)
         return {"formatVersion": ANSWER, "file": await told(ask, "record", {"seconds": seconds})}
 
-    routes = explain, helps, plan, queues, when, jobs, nodes, maintenance, record
+    routes = explain, helps, plan, queues, when, jobs, nodes, maintenance, configuration, record
     return {f"/{work.__name__}": in_json(work) for work in routes}
 
 

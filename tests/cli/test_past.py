@@ -191,8 +191,6 @@ def test_the_history_is_replayed_on_the_cluster_s_nodes(run, tmp_path, monkeypat
 
     assert "worst 60.0 min" in done.stdout, done.output  # without reclaim, urgent waits for the second hour of train
     assert json.loads((tmp_path / "r.json").read_text())["runs"][0]["figures"]["started"] == 4
-    assert "built-in configuration, not the cluster's" in done.stderr
-    assert "built-in" not in run(f"replay --history --since 1d --conf shipped -o {tmp_path}/s.html").output
     assert "the history was not running" in (tmp_path / "r.html").read_text()
     assert "no job that ran" in run(f"replay --history --until 2001-01-01 -o {tmp_path}/r.html").stderr
 

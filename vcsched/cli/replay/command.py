@@ -11,7 +11,7 @@ import click
 
 from vcsched.answers.trials.conf_check import as_meant
 from vcsched.built import built
-from vcsched.cli.client.asking import SCHEDULER, WrongUseError
+from vcsched.cli.client.asking import SCHEDULER, WrongUseError, ask
 from vcsched.cli.past.times import period_options
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import History
@@ -24,6 +24,7 @@ from vcsched.cli.shipped import ConfigurationPath
 from vcsched.cli.text.durations import Seconds
 from vcsched.cli.text.user_files import read_configuration
 from vcsched.conf.configuration import Configuration
+from vcsched.conf.findings import ConfigurationError
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
 from vcsched.formats import REPORT
@@ -32,10 +33,6 @@ from vcsched.kube.printable import printable
 
 FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 LONGEST_PERIOD_S = 7 * 86400.0
-_NOT_THE_CLUSTERS = (
-    "Warning: this replays the built-in configuration, not the cluster's. For that, give --conf the file from "
-    "`kubectl get configmap -n volcano-system RELEASE-scheduler-configmap -o yaml`; `--conf shipped` is the chart's."
-)
 
 
 @click.command(epilog="Example: vcsched replay jobs.csv --nodes nodes.csv --conf today.conf --conf tomorrow.conf")
@@ -49,7 +46,8 @@ _NOT_THE_CLUSTERS = (
     "files",
     type=ConfigurationPath(),
     multiple=True,
-    help="A scheduler.conf, or `shipped`; may be repeated, to compare them. Default: the built-in one.",
+    help="A scheduler.conf, or `shipped`; may be repeated, to compare them. Default: with --history the cluster's, "
+    "and otherwise the built-in one.",
 )
 @click.option("--plugins-dir", default="", help="Directory of custom plugins, as for the scheduler.")
 @click.option("--seed", type=int, default=0, show_default=True, help="Random seed.")
@@ -93,12 +91,14 @@ def replay(
         workload = read(source, nodes, queues) if source else export.read(daemon, token, since, until)
         if queues and not source:
             workload = with_queues(workload, queues)
+        if not (source or files):
+            configuration, notes = _of_cluster(daemon, token, registry)
+            configurations = [("the cluster's configuration", configuration)]
+            workload = workload._replace(notes=(*workload.notes, *notes))
     except (SourceError, PluginLoadError, OSError) as error:
         raise click.ClickException(printable(str(error))) from None
     for note in workload.notes:
         click.echo(printable(note), err=True)
-    if source is None and not files:
-        click.echo(_NOT_THE_CLUSTERS, err=True)
     runs = []
     for name, configuration in configurations:
         began = time.perf_counter()
@@ -158,6 +158,19 @@ def _configurations(files: tuple[Path, ...], registry: Registry) -> list[tuple[s
         except ValueError as error:
             raise click.ClickException(printable(f"{file}: {error}")) from None
     return found
+
+
+def _of_cluster(daemon: str, token: str, registry: Registry) -> tuple[Configuration, list[str]]:
+    """Return the scheduler's configuration, and a note for each of its plugins that is not replayed."""
+    answer = ask(daemon, token, "/configuration", {})
+    try:
+        configuration = parse(answer["text"], registry.action_names(), registry.plugin_names())
+    except ConfigurationError as error:
+        cause = next(each.message for each in error.findings if each.refuses)
+        raise SourceError(
+            f"the cluster's configuration cannot be replayed: {cause}; give --plugins-dir or --conf"
+        ) from None
+    return configuration, [f"the cluster's plugin {name} is not replayed" for name in answer["leftOut"]]
 
 
 def _run(workload: Workload, course: Course) -> dict[str, Any]:

@@ -64,6 +64,9 @@ def usage(query: Query) -> Usage:
         raise QueryError(f"step is {step:g}, which makes {count:,} buckets; at most {MOST_BUCKETS} are allowed")
     rows = _Rows(len(by), [since + number * step for number in range(count)])
     spans = _spans(query, key, since, until)
+    if query.db.dialect.name == "postgresql":
+        # It cannot estimate the groups of an expression, and would sort all runs on disk for a few rows.
+        query.db.execute(select(func.set_config("enable_sort", "off", True), func.set_config("jit", "off", True)))
     for name, *waits in query.db.execute(_waits(query, key, spans if _has_types(query) else None)):
         row = rows[name]
         row.jobs, row.started, row.mean_wait_seconds, row.max_wait_seconds = waits

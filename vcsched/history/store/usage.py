@@ -70,16 +70,18 @@ def usage(query: Query) -> Usage:
     for name, *waits in query.db.execute(_waits(query, key, spans if _has_types(query) else None)):
         row = rows[name]
         row.jobs, row.started, row.mean_wait_seconds, row.max_wait_seconds = waits
-    for name, devices, *hours in query.db.execute(_hours(spans)):
+    evictions = set[tuple[str, str, float]]()
+    for name, job, evicted, devices, *hours in query.db.execute(_hours(spans, since, until)):
         _add_hours(rows[name], devices, *hours)
+        if job is not None and (name, job, evicted) not in evictions:
+            evictions.add((name, job, evicted))
+            rows[name].evictions += 1
     for name, gpu_hours, cpu_hours, more_gpu_hours, more_cpu_hours in query.db.execute(_hardware(spans, since)):
         rows[name].hardware_lost_gpu_hours, rows[name].hardware_lost_cpu_hours = gpu_hours, cpu_hours
         rows[name].lost_gpu_hours += more_gpu_hours
         rows[name].lost_cpu_hours += more_cpu_hours
     for name, *hours in query.db.execute(_loads(spans, since, until)) if since < until else ():
         rows[name] = msgspec.structs.replace(rows[name], **load_fields(*hours))
-    for name, evictions in query.db.execute(_evictions(spans, since, until)):
-        rows[name].evictions = evictions
     for name, first, last, *parts in query.db.execute(_by_buckets(spans, step)) if count else ():
         for number, bucket in enumerate(rows[name].buckets[int(first) : int(last) + 1], int(first)):
             bucket.gpu_hours += _share(parts[:3], number, first, last, step)
@@ -189,13 +191,17 @@ def _spans(query: Query, key: ColumnElement[str], since: float, until: float) ->
     return statement.where(runs.c.ended >= since, runs.c.started < until, *filters).subquery()
 
 
-def _hours(spans: Subquery) -> Executable:
-    """Select the sums that `_add_hours` needs, for each usage row and each set of devices that its pods had."""
+def _hours(spans: Subquery, since: float, until: float) -> Executable:
+    """Select the sums that `_add_hours` needs, for each usage row and each set of devices that its pods had.
+
+    The pods of each eviction in the period are summed apart, with their job and its time. That saves a second pass.
+    """
     span = spans.c
     held = (span.ended - span.started) / 3600
     is_lost = span.evicted.is_not(None) & (span.lost_since < span.ended)
     lost = case((is_lost, span.ended - span.lost_since), else_=0.0) / 3600
-    same = span.key, span.devices, span.gpus, span.cpus
+    counts = (span.evicted >= since) & (span.evicted < until) & span.has_eviction
+    same = span.key, case((counts, span.job)), case((counts, span.evicted)), span.devices, span.gpus, span.cpus
     return select(*same, func.sum(held), func.sum(lost)).group_by(*same)
 
 
@@ -252,15 +258,6 @@ def _loads(spans: Subquery, since: float, until: float) -> Executable:
     statement = statement.join_from(readings, spans, readings.c.run == spans.c.uid)
     statement = statement.where(readings.c.until > since, readings.c.since < until)  # for the index
     return statement.where(readings.c.until > spans.c.since, readings.c.since < spans.c.until).group_by(spans.c.key)
-
-
-def _evictions(spans: Subquery, since: float, until: float) -> Executable:
-    span = spans.c
-    each = select(span.key, span.job, span.evicted).where(
-        span.evicted >= since, span.evicted < until, span.has_eviction
-    )
-    key = each.distinct().subquery().c.key
-    return select(key, func.count()).group_by(key)
 
 
 def _by_buckets(spans: Subquery, step: float) -> Executable:

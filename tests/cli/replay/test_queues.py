@@ -9,8 +9,9 @@ import yaml
 from click.testing import CliRunner
 
 from tests.cli.replay.replaying import figures, history, queue, run
-from vcsched.cli.replay import replay
+from vcsched.cli.replay import command, replay
 from vcsched.cli.replay.sources import export
+from vcsched.conf.loader import BUILT_IN
 from vcsched.history.answers import ExportedJob, Role
 from vcsched.history.collect.cluster import exported
 from vcsched.kube.keys import NVIDIA_GPU
@@ -171,12 +172,14 @@ def test_a_time_limit_spares_the_services_of_a_history(kind, ended, monkeypatch)
     answer |= {"formatVersion": 1, "recordedSince": 0}
     monkeypatch.setattr(export, "paged", lambda *_: answer)
     monkeypatch.setattr(export, "gap_notes", lambda *_: ())
+    monkeypatch.setattr(command, "ask", lambda *_: {"text": BUILT_IN, "leftOut": ["extender"]})
 
     done = CliRunner().invoke(replay, "--history --daemon http://127.0.0.1:1 -o replay.html", catch_exceptions=False)
 
     assert done.exit_code == 0, done.output
     found = json.loads(Path("replay.json").read_text())["runs"][0]["figures"]
     assert (found["started"], found.get("endedByTimeLimit", 0)) == (1, ended)
+    assert "extender" in done.stderr
 
     Path("other.yaml").write_text(yaml.safe_dump(queue("other")))
     done = CliRunner().invoke(replay, "--history --daemon http://127.0.0.1:1 --queues other.yaml -o replay.html")

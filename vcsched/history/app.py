@@ -13,13 +13,23 @@ from pathlib import Path
 import uvloop
 from aiohttp import web
 from prometheus_client import generate_latest
+from sqlalchemy import Engine
+from sqlalchemy.exc import SQLAlchemyError
 
 from vcsched.history import metrics
 from vcsched.history.access import Reader, is_local
 from vcsched.history.recording import Recording
-from vcsched.history.server import Admits, answer_routes
+from vcsched.history.server import Admits, answer_routes, refusing_routes
 from vcsched.history.settings import Address, Settings
-from vcsched.history.store.database import UnusableDatabaseError, engine_of, engine_of_file, used_part_of_volume
+from vcsched.history.store.database import (
+    UnusableDatabaseError,
+    allow_rollback,
+    described,
+    engine_of,
+    engine_of_file,
+    used_part_of_volume,
+)
+from vcsched.history.store.file_system import refusal
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login
@@ -46,15 +56,35 @@ def main(settings: Settings) -> int:
     return 0
 
 
+def prepare_rollback(settings: Settings) -> int:
+    """Mark the database so that an earlier release opens it; returns the exit code."""
+    logging.getLogger("alembic").setLevel(logging.WARNING)
+    try:
+        allow_rollback(engine := _engine(settings))
+    except (UnusableDatabaseError, SQLAlchemyError, OSError) as error:
+        log.critical("cannot mark the database: %s", described(error) if isinstance(error, SQLAlchemyError) else error)
+        return 1
+    engine.dispose()
+    log.info("an earlier release can open the database, until this one starts again")
+    return 0
+
+
+def _engine(settings: Settings) -> Engine:
+    return engine_of_file(Path(settings.database_file)) if settings.database_file else engine_of(settings.database)
+
+
 async def _run(settings: Settings) -> None:
-    engine = engine_of_file(Path(settings.database_file)) if settings.database_file else engine_of(settings.database)
+    engine = _engine(settings)
     metrics.VOLUME_USED.set_function(partial(used_part_of_volume, engine))
     login = Login.load(settings.kubeconfig, "")
     client = Client(login, qps=50, burst=100)
     recording = Recording(engine, client, settings)
+    # The process stays up and ready, so that the installation succeeds, and users learn why there is no history.
+    if refused := refusal(engine):
+        log.error("%s", refused)
 
     async def health(request: web.Request) -> web.Response:
-        lack = recording.lacking() if request.path == "/readyz" else ""
+        lack = recording.lacking() if request.path == "/readyz" and not refused else ""
         return web.Response(status=503, text=f"not ready: {lack}\n") if lack else web.Response(text="ok")
 
     async with AsyncExitStack() as stack:
@@ -65,13 +95,14 @@ async def _run(settings: Settings) -> None:
         admits = Reader(client, settings.reader).admits if settings.reader else is_local
         admits = partial(_unless_exposed, admits)
         answers = answer_routes(engine, admits, recording.unwritten_gap, is_temporary=settings.temporary_storage)
+        answers = refusing_routes(refused) if refused else answers
         await _serve(stack, settings.address, [*answers, web.get("/healthz", health), web.get("/readyz", health)])
         await _serve(stack, settings.listen_address, [web.get("/metrics", _metrics)])
         if settings.secure_address is not None:
             tls = await secure_context(client, settings.secure_cert_dir, settings.secure_secret)
             guarded = Scrapers(partial(may_scrape, client)).route(_metrics)
             await _serve(stack, settings.secure_address, [*answers, guarded], tls)
-        running = asyncio.create_task(recording.run())
+        running = asyncio.create_task(asyncio.Event().wait() if refused else recording.run())
         for number in (signal.SIGTERM, signal.SIGINT):
             asyncio.get_running_loop().add_signal_handler(number, running.cancel)
         with suppress(asyncio.CancelledError):

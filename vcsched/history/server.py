@@ -29,7 +29,7 @@ ANSWERS: dict[str, Callable[[Query], object]] = {
     "usage": usage,
     "export": export,
     "gpus": gpu_loads,
-    "namespaces": lambda query: query.namespaces,
+    "namespaces": lambda query: set(query.namespaces),
 }
 _READERS = 4
 
@@ -39,6 +39,15 @@ Admits = Callable[[web.Request], Awaitable[bool]]
 class _Posted(msgspec.Struct):
     query: dict[str, str]
     visible: list[str] | None
+
+
+def refusing_routes(reason: str) -> list[web.RouteDef]:
+    """Return the routes of a history that records nothing. Each answers with the `reason`."""
+
+    async def refuse(_: web.Request) -> web.Response:
+        return web.Response(status=501, text=reason)
+
+    return [web.post(f"/history/{name}", refuse) for name in ANSWERS]
 
 
 def answer_routes(

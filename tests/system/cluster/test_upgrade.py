@@ -152,6 +152,7 @@ def test_jobs_and_history_survive_a_refused_upgrade_an_upgrade_and_a_rollback(st
     assert [ended(name)["state"] for name in ("long", "waiting")] == ["Cancelled", "Completed"]
     assert [pod["status"]["containerStatuses"][0]["restartCount"] for pod in live(OURS, SYSTEM)] == [0] * 5
 
+    kubectl("exec", "deployment/vcsched-history", "--", "vcsched", "history", "--allow-rollback", namespace=SYSTEM)
     follow("Roll back")
     wait_for_image(PREVIOUS_IMAGE)
     trains("rolled-back")
@@ -162,8 +163,12 @@ def test_a_history_without_a_volume_is_carried_over_by_its_backup(follow):
     install(SMALL, "--set=custom.history_volume_enable=false", checkout=PREVIOUS, image=PREVIOUS_IMAGE)
     first, started = recorded_and_deleted("first"), start_jobs()
 
-    for heading in ("Back up the history", "Upgrade with Helm", "Restore the history"):
-        follow(heading)
+    follow("Back up the history")
+    usual = get("storageclasses")[0]["metadata"]["name"]
+    values = f"custom.history_volume_enable=null,custom.history_storage_class={usual}"
+    helm("upgrade", "vcsched", PREVIOUS / "deploy/chart", "--reset-then-reuse-values", "--set", values, "--wait")
+    follow("Upgrade with Helm")
+    follow("Restore the history")
 
     wait(lambda: live("app.kubernetes.io/component=history", SYSTEM)[0]["status"]["containerStatuses"][0]["lastState"])
     rolled_out("vcsched-history")

@@ -11,7 +11,6 @@ from functools import cached_property
 from pathlib import Path
 
 import pytest
-import yaml
 from click.testing import CliRunner
 from hypothesis import event, given
 from hypothesis import strategies as st
@@ -28,7 +27,7 @@ from tests.support.programs import program
 from tests.support.workloads.operators import QUEUE, pod
 from tests.support.workloads.world import WorkloadWorld
 from tests.system.e2e.routing import send
-from tests.system.week.faults.marks import known_fault, require, setting_up
+from tests.system.week.faults.marks import require, setting_up
 from vcsched.cli.main import main
 from vcsched.kube import keys
 
@@ -260,18 +259,3 @@ def test_team_list_shows_each_team_with_its_members(site):
 @pytest.mark.parametrize("name", ["kube-system", SYSTEM])
 def test_a_namespace_that_is_never_routed_cannot_be_a_team(site, name):
     assert site.vcsched("team", "add", name, "--pod-security=privileged").exit_code == 2
-
-
-@known_fault("SQLite gets a claim on NFS, with only a warning")
-def test_the_history_gets_no_claim_on_nfs_unasked(site):
-    path, default = "/apis/storage.k8s.io/v1/storageclasses", {"storageclass.kubernetes.io/is-default-class": "true"}
-    site.plane.request(
-        "POST", path, {"metadata": {"name": "files", "annotations": default}, "provisioner": "nfs.csi.k8s.io"}
-    )
-
-    done = site.helm("upgrade", "--reuse-values", "--dry-run=server", "-o", "json")
-    site.plane.request("DELETE", f"{path}/files")
-
-    require(not done.returncode or "files" in done.stderr, done.stderr)
-    objects = [] if done.returncode else yaml.load_all(json.loads(done.stdout)["manifest"], yaml.CSafeLoader)
-    assert "PersistentVolumeClaim" not in [each["kind"] for each in objects if each]

@@ -31,6 +31,7 @@ pytestmark = pytest.mark.controlplane
 
 JOBS = "vision"
 VALUES = {"user_access": {"grants": [{"namespace": JOBS, "subjects": [{"kind": "Group", "name": "team"}]}]}}
+VALUES |= {"custom": {"history_storage_class": "disks"}}
 VCJOBS = f"/apis/batch.volcano.sh/v1alpha1/namespaces/{JOBS}/jobs"
 
 
@@ -184,6 +185,8 @@ def test_jobs_keep_running_through_an_upgrade_and_a_rollback(tmp_path_factory):
         }
         records = site.recorded()
 
+        database = f"--database=sqlite:///{site.folder}/history.db"
+        subprocess.run([sys.executable, "-m", "vcsched", "history", "--allow-rollback", database], check=True)
         follow("Roll back")
 
         assert site.roll_out() == {LAST_RELEASE}

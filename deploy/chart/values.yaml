@@ -87,8 +87,6 @@ custom:
   history_retention_days: ~ # default: 400
   # Delete finished jobs from the cluster, with their pods and logs, so many days after their end. Default: never.
   history_delete_finished_after_days: ~
-  # Take a pod's user from JupyterHub's annotation. Default: yes, unless the policy for user names is installed.
-  history_launcher_users: ~
   # A Prometheus with NVIDIA's DCGM exporter, such as http://prometheus-operated.monitoring:9090. The history then records
   # the load of GPUs, and may end idle jobs (docs/reference/idle-gpus.md).
   history_prometheus_url: ""

@@ -418,17 +418,6 @@ def test_a_grant_writes_the_status_of_a_vcjob_only_under_its_policy(has_policies
 
 
 @pytest.mark.parametrize(
-    ("tenants", "value", "is_read"), [("namespaces", None, True), ("users", None, False), ("users", True, True)]
-)
-def test_the_history_takes_no_unchecked_user_where_names_are_checked(tenants, value, is_read):
-    plugin = {"name": "fairshare", "arguments": {"fairshare.tenants": tenants}}
-    conf = yaml.safe_dump({"actions": "allocate", "tiers": [{"plugins": [plugin]}]})
-    objects = chart(custom={"scheduler_config_override": conf, "history_launcher_users": value})
-
-    assert ("--no-launcher-users" not in container(objects["Deployment/vcsched-history"])["args"]) == is_read
-
-
-@pytest.mark.parametrize(
     ("switches", "is_checked"),
     [
         ("ignoresAllowedNamespaces: true", False),

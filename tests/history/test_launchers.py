@@ -4,10 +4,7 @@ import pytest
 
 from tests.support.history.databases import SQLITE_ONLY
 from tests.support.history.world import HistoryWorld
-from tests.support.workloads.operators import QUEUE, made, pod, template
-from vcsched.history.collect.tracker import Tracker
-from vcsched.history.settings import Settings
-from vcsched.history.store.writes import tracked
+from tests.support.workloads.operators import QUEUE, made, operate, pod, samples, template
 from vcsched.kube import keys
 from vcsched.simulator.storage.registry import stamp_of
 
@@ -58,20 +55,28 @@ def test_a_session_that_is_stopped_while_it_serves_has_completed(world, label, s
 
 
 @pytest.mark.parametrize(
-    ("obj", "is_read", "user"),
+    ("obj", "user"),
     [
-        (server(), True, "Ada@example.com"),
-        (server(), False, ""),
-        (server(**{keys.USER: "bob"}), True, "bob"),
-        (server(made("batch/v1", "Job", "job", {})), True, ""),
+        (server(), "Ada@example.com"),
+        (server(**{keys.USER: "bob"}), "bob"),
+        (server(made("batch/v1", "Job", "job", {})), ""),
     ],
 )
-def test_a_hub_names_the_user_of_a_pod_without_another_name_or_a_controller(world, obj, is_read, user):
-    world.tracker = Tracker(Settings(launcher_users=is_read), tracked(world.engine))
-
+def test_a_hub_names_the_user_of_a_pod_without_another_name_or_a_controller(world, obj, user):
     world.upsert([obj])
 
     assert world.only_job().user == user
+
+
+@pytest.mark.parametrize("kind", samples())
+def test_a_workload_is_billed_to_the_author_in_its_metadata(world, kind):
+    workload, _ = samples()[kind]
+    workload["metadata"]["annotations"][keys.USER] = "ada"
+    world.queue("team")
+
+    world.create(workload, *next(iter(operate(workload))))
+
+    assert world.only_job().user == "ada"
 
 
 def test_each_step_of_a_workflow_is_booked_to_its_own_queue(world):

@@ -77,11 +77,6 @@ def _url(_: click.Context, __: click.Parameter, text: str) -> str:
 @click.option("--gangs-from", multiple=True, callback=_names, help="Sources of gangs, as for the scheduler.")
 @click.option("--workload-kinds", default="", help="Further kinds of workloads, as for the scheduler.")
 @click.option(
-    "--launcher-users/--no-launcher-users",
-    default=True,
-    help="Take the user of a pod that has no vcsched.io/user from JupyterHub's annotation.",
-)
-@click.option(
     "--allow-rollback",
     is_flag=True,
     help="Only mark the database so that an earlier release opens it, and exit. The next start undoes that.",

@@ -29,6 +29,5 @@ class Settings:
     workload_kinds: str = ""
     delete_finished_after_days: int = 0
     database_file: str = ""
-    launcher_users: bool = True
     prometheus_url: str = field(default="", repr=False)
     prometheus_login_dir: str = ""

@@ -19,12 +19,3 @@
 {{- end }}
 {{- include "vcsched.text" ($custom.scheduler_config_override | default $conf) }}
 {{- end }}
-
-{{- /* Not empty if the chart installs the policy for user names. */}}
-{{- define "vcsched.checksUsers" }}
-{{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
-{{- range (include "vcsched.schedulerConf" . | fromYaml).tiers }}{{ range .plugins }}
-{{- if and (eq .name "fairshare") (eq (toString (get (.arguments | default dict) "fairshare.tenants")) "users") }}true{{ end }}
-{{- end }}{{ end }}
-{{- end }}
-{{- end }}

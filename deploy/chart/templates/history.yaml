@@ -50,10 +50,6 @@ spec:
             {{- end }}
             - --delete-finished-after-days={{ int . }}
             {{- end }}
-            {{- $checksUsers := or (include "vcsched.checksUsers" .) (lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicyBinding" "" "vcsched-users") }}
-            {{- if not (include "vcsched.isOn" (dict "value" $custom.history_launcher_users "otherwise" (not $checksUsers))) }}
-            - --no-launcher-users
-            {{- end }}
             {{- with $custom.history_prometheus_url }}
             {{- if contains "@" . }}
             {{- fail "custom.history_prometheus_url has an @, and whoever may read the pod would see its password; put the keys username and password into a Secret, and name that in custom.history_prometheus_secret" }}

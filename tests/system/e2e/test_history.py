@@ -2,7 +2,6 @@
 
 import json
 import sqlite3
-import subprocess
 import time
 from contextlib import closing
 
@@ -10,14 +9,13 @@ import pytest
 import yaml
 
 from tests.support.deploy.chart_parts import container
-from tests.support.deploy.rendering import CHART, DEPLOY, chart
+from tests.support.deploy.rendering import chart
 from tests.support.e2e.accounts import OUR_ACCOUNT
 from tests.support.e2e.cluster import SYSTEM
 from tests.support.e2e.controllers import wait
 from tests.support.e2e.daemon import TLS_PORT
 from tests.support.e2e.evicting import ADMIT_ALL, runs
 from tests.support.history.process import History
-from tests.support.programs import program
 from tests.support.workloads.operators import template
 from tests.system.e2e.credentials import fetch
 from tests.system.e2e.running_history import NAME, history
@@ -100,20 +98,3 @@ def test_with_the_charts_rights_a_job_that_ended_long_ago_is_recorded_and_delete
     finally:
         kubectl("-n", "default", "delete", "jobs", "--all")
         kubectl("delete", "-f", str(role))
-
-
-def test_the_history_takes_no_unchecked_user_if_the_policy_was_installed_by_hand(installed, kubectl, tmp_path):
-    command = [program("helm"), "install", "users", CHART, "--dry-run=server", f"--kubeconfig={installed.admin}"]
-    command.append("--set=custom.crds_enable=false,custom.controller_enable=false,custom.history_enable=true")
-    command.append("--set=custom.history_storage_class=disks")
-    policy = str(DEPLOY / "admission" / "users")
-
-    def reads_the_hubs_user():
-        return "--no-launcher-users" not in subprocess.check_output(command, env={"HOME": str(tmp_path)}, text=True)
-
-    assert reads_the_hubs_user()
-    kubectl("apply", "-k", policy)
-    try:
-        assert not reads_the_hubs_user()
-    finally:
-        kubectl("delete", "-k", policy)

@@ -17,7 +17,7 @@ from vcsched.model.earlier_pods import ended_before
 from vcsched.model.helper_jobs import helped_by
 from vcsched.model.job_names import is_named_after_unknown_owner, named_after
 from vcsched.model.job_state import minimum_of
-from vcsched.model.workloads.membership import Member, name_of
+from vcsched.model.workloads.membership import Member, author_of, name_of
 from vcsched.model.workloads.naming import describe
 from vcsched.model.workloads.podgroup import Obstacle, chain_of, leaves
 
@@ -85,6 +85,7 @@ def of_pod(known: Catalogue, pod: Pod) -> Identity | None:
         stated = meta.annotations.get(keys.GROUP_MIN_MEMBER) or meta.annotations.get(keys.KUEUE_GROUP_SIZE, "")
         found.min_member = number_in(stated) or found.min_member
     found.role = member.role if member is not None else podflags.role(pod)
+    found.user = (author_of(member.chain) if member is not None else "") or found.user
     found.priority = found.priority or pod.spec.priority or 0
     found.anchors += [each.metadata.uid for each in known.controllers(pod) if kinds.is_job(each)][-1:]
     if (helped := helped_by(known.controllers(pod))) is not None:
@@ -126,7 +127,7 @@ def without_pods(known: Catalogue, obj: Object, scheduler_names: tuple[str, ...]
         if not any(map(kinds.is_job, owners)) and helped_by([obj, *owners]) is None:
             member = Member("", "", name_of(obj), obj, [obj, *owners])
             found = _derived(known, member, obj.summary.queue)
-            found.user = obj.summary.user
+            found.user = obj.summary.user or author_of(owners)
             return _completed(known, found, obj)
     return None
 

@@ -183,8 +183,7 @@ class Tracker:
             return
         job = self._job(found, pod, now)
         job.limit_seconds = pod.spec.active_deadline_seconds or job.limit_seconds
-        if self._settings.launcher_users:
-            job.user = job.user or as_text(sessions.user_of(pod))
+        job.user = job.user or as_text(sessions.user_of(pod))
         if old is not None and old.job is not job:
             del self._members[_key(old.job)][uid]
             self._changed.add(_key(old.job))

@@ -20,6 +20,7 @@ from vcsched.policies.node_health.stranded import StrandedPods
 from vcsched.policies.node_health.tracker import NodeHealth
 from vcsched.policies.queue_access import QueueAccess
 from vcsched.policies.time_limits.limits import TimeLimits
+from vcsched.policies.unreadable_limits import UnreadableLimits
 from vcsched.resources.devices.held import HeldDevices
 from vcsched.resources.gpu_types.charges import GpuTypes
 from vcsched.resources.numa.held import HeldCpus
@@ -44,6 +45,7 @@ RESOURCES: Final[list[type[HeldResource]]] = [
 ]
 
 POLICIES: Final[list[type[Policy]]] = [
+    UnreadableLimits,  # before QueueAccess, which lets a running job move only into an open queue
     Dependencies,  # before QueueAccess, which must check a job that has just been let into its queue
     Replacements,  # before ClassQuotas, which charges the oldest jobs first and so needs a replacement's age
     QueueAccess,  # before TimeLimits: a job gets the limit of the queue that it is charged to

@@ -75,6 +75,61 @@ spec:
   policyName: vcsched-queues
   validationActions: [Deny]
 ---
+# The settings in a Queue's annotations can be read. Volcano has none of them.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vcsched-queue-settings
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [scheduling.volcano.sh]
+        apiVersions: [v1beta1]
+        resources: [queues]
+        operations: [CREATE, UPDATE]
+  variables:
+    - name: stated
+      expression: object.metadata.?annotations.orValue({})
+    - name: changed # the controllers can still close a queue that is older than this policy
+      expression: >-
+        variables.stated.filter(a, a.startsWith('vcsched.io/')
+          && (oldObject == null || oldObject.metadata.?annotations[?a] != optional.of(variables.stated[a])))
+    - name: badDurations
+      expression: >-
+        ['default-time-limit', 'max-time-limit', 'idle-warn-after', 'idle-end-after', 'protection-limit', 'min-runtime']
+          .map(a, 'vcsched.io/' + a).filter(a, a in variables.changed
+            && !variables.stated[a].matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$'))
+  validations:
+    - expression: size(variables.badDurations) == 0
+      messageExpression: >-
+        'annotation ' + variables.badDurations[0] + ' cannot be read; use a duration such as 30m, 12h or 7d'
+    - expression: >-
+        !('vcsched.io/max-jobs-per-user' in variables.changed)
+        || variables.stated['vcsched.io/max-jobs-per-user'].matches(r'^\s*0*[1-9][0-9]{0,8}\s*$')
+      message: annotation vcsched.io/max-jobs-per-user cannot be read; use a whole number from 1, such as 5
+    - expression: >-
+        !('vcsched.io/max-gpus-per-user' in variables.changed)
+        || variables.stated['vcsched.io/max-gpus-per-user'].split(',').all(entry,
+          entry.matches(r'^\s*([\w./-]+(:[\w.-]+)?\s*=\s*)?[0-9]{1,9}\s*$')
+          && (!entry.contains('=') || entry.matches('^[^:]*(/[^:]*gpu|gpu[^:]*/|/mig)')))
+      message: >-
+        annotation vcsched.io/max-gpus-per-user cannot be read; use whole numbers of GPUs, such as 8 or
+        nvidia.com/gpu=8,nvidia.com/gpu:Tesla-T4=4
+    - expression: >-
+        object.?spec.capability.orValue({}).all(r, !r.contains(':')
+          || oldObject != null && r in oldObject.?spec.capability.orValue({})
+          || r.matches('^[^:]*(/[^:]*gpu|gpu[^:]*/|/mig)[^:]*:[^|]+$'))
+      message: a name with a colon in spec.capability must be a GPU resource with one type, such as nvidia.com/gpu:Tesla-T4
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-queue-settings
+spec:
+  policyName: vcsched-queue-settings
+  validationActions: [Deny]
+---
 # The two queues that the scheduler creates stay.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -60,7 +60,6 @@ DECIDING = (
     "forgetsFailures",
     "forgetsSucceeded",
     "heldBindsStand",
-    "nodeGroupFaultBlocks",
     "sharesAreLimits",
     "reclaimsByAnyResource",
 )

@@ -17,6 +17,7 @@ import numpy as np
 from tests.support.device_world import answer
 from tests.support.verify import verify
 from vcsched.cache.options import CacheOptions
+from vcsched.conf.compat import SWITCHES
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.reader import parse
 from vcsched.features import new_cache
@@ -60,7 +61,11 @@ def run(case: Case, *, profile: str, switches: Mapping[str, Any] | None = None, 
 
 
 def configuration(case: Case, profile: str, switches: Mapping[str, Any] | None = None) -> Configuration:
-    """The case's tiers, actions and arguments as a configuration."""
+    """The case's tiers, actions and arguments as a configuration. `reference` also gets the switches that it omits."""
+    if profile == "reference":
+        switches = {each.key: each.reference for each in SWITCHES if each.in_profile != each.reference} | {
+            **(switches or {})
+        }
     content = {
         "actions": ", ".join(case.actions),
         "tiers": [part for tier in case.tiers for part in _acceptable(tier)],

@@ -149,5 +149,5 @@ def test_an_unreadable_setting_is_reported_and_not_shown(key):
 
     of_child = queue(world.cache, world.scheduler, {"key": "b"})
 
-    assert (of_child.settings, [key in text for text in of_child.warnings]) == ([], [True])
-    assert queues(world.cache, world.scheduler, {}).warnings == of_child.warnings
+    assert (of_child.settings, [key in text for text in of_child.warnings]) == ([], [True, True])
+    assert queues(world.cache, world.scheduler, {}).warnings == sorted(of_child.warnings)

@@ -14,10 +14,11 @@ def test_the_default_profile_is_what_nobody_asked_for() -> None:
     assert differences(Compatibility()) == {}
 
 
-def test_the_reference_profile_takes_the_reference_s_way_everywhere() -> None:
+def test_the_reference_profile_takes_volcano_s_way_wherever_that_lifts_no_limit() -> None:
     reference = Compatibility.of("reference")
-    assert {s.key: getattr(reference, s.field) for s in SWITCHES} == {s.key: s.reference for s in SWITCHES}
-    assert differences(reference).keys() == {s.key for s in SWITCHES if s.default != s.reference}
+    omitted = {s.key for s in SWITCHES if getattr(reference, s.field) != s.reference}
+    assert omitted == {"chargesRequests", "ignoresAllowedNamespaces", "ignoresPodLimits"}
+    assert differences(reference).keys() == {s.key for s in SWITCHES if s.default != s.reference} - omitted
 
 
 def test_a_single_switch_wins_over_the_profile() -> None:

@@ -74,20 +74,22 @@ def test_a_limit_holds_across_sessions_and_frees_up_when_a_pod_ends():
     assert world.bound("second") == 1
 
 
-def test_limits_that_cannot_be_read_are_reported_once_and_the_last_good_ones_hold(caplog):
+def test_a_queue_whose_limits_cannot_be_read_gets_no_node_until_they_are_corrected(caplog):
     world = groups()
-    changed = queue(world, "q", "a", limits='{"a": {"cpu": "2"}}')
-    world.session()
-    changed["metadata"]["annotations"][NODE_GROUP_LIMITS] = '{"a": {"cpu": "many"}}'
-    world.upsert([changed])
+    changed = queue(world, "q", "a", limits='{"a": {"cpu": "many"}}')
     world.gang("job", pods=4, min_member=1, cpu=1, queue="q")
     world.session()
     world.queue("another")
     world.session()
+    plugin = {opening.plugin: plugin for opening, plugin in world.scheduler.plugins}["nodegroup"]
+    assert (world.bound("job"), NODE_GROUP_LIMITS in plugin.explain(world.task("job-0"))) == (0, True)
+    assert "limit annotation invalid" in world.why("job")
+    assert [NODE_GROUP_LIMITS in warning for warning in warnings_in(caplog)] == [True]
+
+    changed["metadata"]["annotations"][NODE_GROUP_LIMITS] = '{"a": {"cpu": "2"}}'
+    world.upsert([changed])
+    world.session()
     assert world.bound("job") == 2
-    (warning,) = warnings_in(caplog)
-    assert f"Queue q: annotation {NODE_GROUP_LIMITS}" in warning
-    assert warning.endswith("the last good limits hold")
 
 
 def test_a_group_without_nodes_is_reported_once(caplog):

@@ -164,12 +164,12 @@ def test_a_new_or_lowered_cap_ends_nothing_holds_after_a_restart_and_can_be_remo
 
 
 @pytest.mark.parametrize("caps", [{GPUS: "cpu=1"}, {GPUS: "-1"}, {GPUS: f"{H100}|t4=0"}, {JOBS: "0"}, {JOBS: "1.5"}])
-def test_an_unreadable_cap_is_ignored(caps):
+def test_an_unreadable_cap_starts_no_job(caps):
     world = lab(caps)
 
     world.submit("a-ann-", jobs=3)
 
-    assert world.pods_by_type("a-ann") == {"h100": 3}
+    assert world.pods_by_type("a-ann") == {}
 
 
 @pytest.mark.inside

@@ -272,14 +272,14 @@ def test_a_node_with_absurd_amounts_counts_as_large_and_its_sums_stay_exact(worl
     assert world.bound("tiny") == 3
 
 
-def test_a_queue_that_cannot_be_read_is_unlimited_and_says_so_once(world: SessionWorld) -> None:
+def test_a_queue_that_cannot_be_read_starts_nothing_and_says_so_once(world: SessionWorld) -> None:
     queue = world.queue("odd", capability={"cpu": "heaps"}, deserved={"memory": "some"})
     world.gang("in-odd", pods=2, cpu=1, queue="odd")
     world.session()
     world.upsert([queue])
     world.session()
 
-    (text,) = told(world, "Queue", "odd")
-    assert "spec.capability: cpu: 'heaps'" in text
-    assert "spec.deserved: memory: 'some'" in text
-    assert world.bound("in-odd") == 2
+    deserved, capability = told(world, "Queue", "odd")
+    assert "spec.capability: cpu: 'heaps'" in capability
+    assert "spec.deserved: memory: 'some'" in deserved
+    assert world.bound("in-odd") == 0

@@ -1,8 +1,8 @@
 """The compatibility switches. Each selects between vcsched's behaviour and Volcano's where the two deliberately differ.
 
 The switches are set under the configuration key `compatibility:`, which Volcano ignores. That section can have
-`profile: default | reference`, where `reference` selects Volcano's behaviour throughout. It can also set single
-switches by name, which override the profile.
+`profile: default | reference`, where `reference` selects Volcano's behaviour, except where that would lift a limit
+which a Queue states. It can also set single switches by name, which override the profile.
 
 Each field of `Compatibility` is one switch. The field's metadata has the switch's key in the file, Volcano's value, and
 a description. `make docs` writes docs/reference/compatibility.md from this metadata.
@@ -17,8 +17,9 @@ PROFILES = ("default", "reference")
 Profile = Literal["default", "reference"]
 
 
-def _switch(key: str, default: Any, reference: Any, why: str) -> Any:
-    return dataclasses.field(default=default, metadata={"key": key, "reference": reference, "why": why})
+def _switch(key: str, default: Any, reference: Any, why: str, *, lifts_limit: bool = False) -> Any:
+    metadata = {"key": key, "reference": reference, "why": why, "lifts_limit": lifts_limit}
+    return dataclasses.field(default=default, metadata=metadata)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -136,6 +137,7 @@ class Compatibility:
         True,
         "A queue with `allowedNamespaces`, and every queue below it, starts only pods of these namespaces. The list "
         "of `root` is not inherited. With `true`, the list only says which namespaces may attach NamespaceQueues.",
+        lifts_limit=True,
     )
     reserve_all_replicas: bool = _switch(
         "reserveAllReplicas",
@@ -305,7 +307,7 @@ class Compatibility:
         True,
         "Queue shares are computed from capacity that pending pods can use and from pods that could start. With "
         "`true`, idle cordoned and tainted nodes count too, and so do pods that fit no node. GPU types are then "
-        "neither shared nor limited separately.",
+        "shared separately only once a Queue names one.",
     )
     shares_are_limits: bool = _switch(
         "sharesAreLimits",
@@ -329,6 +331,7 @@ class Compatibility:
         False,
         True,
         "`pods` in the capability of a queue limits how many of its pods run. With `true`, it has no effect.",
+        lifts_limit=True,
     )
     quota_as_written: bool = _switch(
         "quotaAsWritten",
@@ -360,13 +363,6 @@ class Compatibility:
         "After a timeout the job pauses. With `true`, the pod is bound there regardless, and takes the node again "
         "right after a timeout.",
     )
-    node_group_fault_blocks: bool = _switch(
-        "nodeGroupFaultBlocks",
-        False,
-        True,
-        "If a queue's limits by node group cannot be read, the last valid limits apply. With `true`, the queue gets "
-        "no node.",
-    )
     extender_blocks: bool = _switch(
         "extenderBlocks",
         False,
@@ -389,6 +385,7 @@ class Compatibility:
         "A queue is charged for the devices and the card memory that its pods take, under every name that these have. "
         "With `true`, only the amounts that a request names count: `firstAvailable`, `allocationMode: All` and a "
         "percentage of a card are free, and every partition counts as one device.",
+        lifts_limit=True,
     )
     ignores_missing_drivers: bool = _switch(
         "ignoresMissingDrivers",
@@ -417,20 +414,22 @@ class Compatibility:
     @classmethod
     def of(cls, profile: Profile = "default", **switches: Any) -> Compatibility:
         """Return the switches of a profile, with the overrides in `switches`, which are given by field name."""
-        base: dict[str, Any] = {s.field: s.reference for s in SWITCHES} if profile == "reference" else {}
+        base: dict[str, Any] = {s.field: s.in_profile for s in SWITCHES} if profile == "reference" else {}
         return cls(profile=profile, **(base | switches))
 
 
 class CompatibilitySwitch(NamedTuple):
     """The description of one compatibility switch, for the parser, `check-conf` and the manual.
 
-    `reference` is the value that selects Volcano's behaviour, and `why` explains the values.
+    `reference` is the value that selects Volcano's behaviour, and `why` explains the values. `in_profile` is the value
+    under `profile: reference`. It is the default if Volcano's value would lift a limit that a Queue states.
     """
 
     field: str  # of Compatibility
     key: str  # in scheduler.conf
     default: bool | str
     reference: bool | str
+    in_profile: bool | str
     values: tuple[bool | str, ...]
     why: str
 
@@ -439,7 +438,8 @@ def _described(field: dataclasses.Field[Any]) -> CompatibilitySwitch:
     default, meta = field.default, field.metadata
     assert isinstance(default, bool | str)
     values = (False, True) if isinstance(default, bool) else get_args(field.type)
-    return CompatibilitySwitch(field.name, meta["key"], default, meta["reference"], values, meta["why"])
+    in_profile = default if meta["lifts_limit"] else meta["reference"]
+    return CompatibilitySwitch(field.name, meta["key"], default, meta["reference"], in_profile, values, meta["why"])
 
 
 SWITCHES = tuple(_described(f) for f in dataclasses.fields(Compatibility) if f.name != "profile")

@@ -353,7 +353,7 @@ class Session(Points):
 
     def valid(self, job: Job) -> bool:
         """Return whether the `job_valid` plugins accept a job, and store their objection in `Job.invalid`."""
-        if job.denial or job.fault or (job.queue is not None and job.queue.fault):
+        if job.denial or job.fault or (job.queue is not None and (job.queue.fault or job.queue.unreadable)):
             return False
         try:
             job.invalid = self.job_valid(job)

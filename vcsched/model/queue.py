@@ -33,6 +33,7 @@ class Queue:
         "row",
         "status_sent",
         "uid",
+        "unreadable",
     )
 
     def __init__(self, obj: QueueObject, row: int) -> None:
@@ -40,6 +41,7 @@ class Queue:
         self.row = row
         self.jobs: dict[str, Job] = {}
         self.fault = ""  # why a NamespaceQueue is not ready
+        self.unreadable = ""  # why a limit that it states or inherits cannot be read
         self.borrowed_at = 0  # `ClusterState.changes` when it last borrowed
         self.first_deferred = "", 0.0  # the uid of the first pod whose reclaim waits, and since when
         self.last_end = float("-inf")  # the unix time at which one of its jobs last finished
@@ -65,8 +67,9 @@ class Queue:
         """Return whether the queue admits jobs.
 
         A queue without `status.state` counts as open. With `stateless_is_closed` it counts as closed, as in Volcano.
+        A queue with an unreadable limit is never open.
         """
-        return self._state == OPEN or (not self._state and not stateless_is_closed)
+        return not self.unreadable and (self._state == OPEN or (not self._state and not stateless_is_closed))
 
     @override
     def __repr__(self) -> str:

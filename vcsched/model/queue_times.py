@@ -32,11 +32,11 @@ class QueueTimes(NamedTuple):
 def queue_times(lineage: Sequence[Mapping[str, str]]) -> QueueTimes:
     """Return a queue's time limits and idle times.
 
-    `lineage` has the annotations of the queue and of each ancestor, nearest first.
+    `lineage` has the annotations of the queue and of each ancestor, nearest first. An unreadable value counts as `0`,
+    so that no job is ended by a shorter time that the value was meant to replace.
     """
     default, most, warn, end = (
-        [seconds for each in lineage if key in each and (seconds := _seconds(each[key])) is not None] or [inf]
-        for key in KEYS
+        [_seconds(each[key]) or inf for each in lineage if key in each] or [inf] for key in KEYS
     )
     return QueueTimes(min(default[0], *most), min(most), warn[0], end[0])
 
@@ -44,7 +44,7 @@ def queue_times(lineage: Sequence[Mapping[str, str]]) -> QueueTimes:
 def unreadable_times(annotations: Mapping[str, str]) -> list[str]:
     """Return a message for each time limit or idle time annotation that cannot be parsed."""
     return [
-        f"annotation {key} is {annotations[key][:80]!r} and is ignored; use a duration such as 30m, 12h or 7d"
+        f"annotation {key} is {annotations[key][:80]!r}; use a duration such as 30m, 12h or 7d"
         for key in KEYS
         if key in annotations and _seconds(annotations[key]) is None
     ]

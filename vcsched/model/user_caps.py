@@ -54,7 +54,7 @@ def job_count(text: str) -> int | None:
 def stated_caps(annotations: Mapping[str, str]) -> dict[str, float]:
     """Return the caps on each user that one Queue's annotations state, in thousandths, by resource name.
 
-    The cap on running jobs has the name `JOBS`. Invalid annotations are ignored.
+    The cap on running jobs has the name `JOBS`. Invalid annotations are left out; see `unreadable_caps`.
     """
     counts = (gpu_counts(annotations[MAX_GPUS_PER_USER]) if MAX_GPUS_PER_USER in annotations else None) or {}
     if MAX_JOBS_PER_USER in annotations and (jobs := job_count(annotations[MAX_JOBS_PER_USER])):
@@ -65,7 +65,7 @@ def stated_caps(annotations: Mapping[str, str]) -> dict[str, float]:
 def unreadable_caps(annotations: Mapping[str, str]) -> list[str]:
     """Return a sentence for each cap that cannot be read."""
     return [
-        f"annotation {key} is {annotations[key][:80]!r} and is ignored; use {form}"
+        f"annotation {key} is {annotations[key][:80]!r}; use {form}"
         for key, read, form in ((MAX_GPUS_PER_USER, gpu_counts, GPUS_FORM), (MAX_JOBS_PER_USER, job_count, JOBS_FORM))
         if key in annotations and read(annotations[key]) is None
     ]

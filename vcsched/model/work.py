@@ -173,8 +173,8 @@ def flaw_of_terms(annotations: Mapping[str, str], now: float) -> str:
             return f"annotation {name} is {annotations[name][:80]!r} and is read as {meaning}; use true or false"
     if flaw := work_kind_flaw(annotations):
         return flaw
-    if ignored := ignored_durations(annotations):
-        return ignored[0]
+    if unreadable := unreadable_protections(annotations):
+        return f"{unreadable[0]}; until then it is ignored"
     if (text := annotations.get(LAST_CHECKPOINT)) is None:
         return ""
     stated = f"annotation {LAST_CHECKPOINT} is {text[:80]!r}"
@@ -183,10 +183,10 @@ def flaw_of_terms(annotations: Mapping[str, str], now: float) -> str:
     return f"{stated}, in the future, so the pod is evicted first" if unix_time(text) > now + _SKEW_S else ""
 
 
-def ignored_durations(annotations: Mapping[str, str]) -> list[str]:
+def unreadable_protections(annotations: Mapping[str, str]) -> list[str]:
     """Return a sentence for each protection limit or minimum run time that cannot be read."""
     return [
-        f"annotation {name} is {annotations[name][:80]!r} and is ignored; use a duration such as 30m or 24h"
+        f"annotation {name} is {annotations[name][:80]!r}; use a duration such as 30m or 24h"
         for name in (PROTECTION_LIMIT, MIN_RUNTIME)
         if name in annotations and _duration_s(annotations[name]) is None
     ]

@@ -1,11 +1,13 @@
 """Warns users about invalid annotations that concern eviction, such as a minimum run time that cannot be parsed.
 
 The warning comes when the object is seen, so that it can be corrected before any eviction.
+`unreadable_limits` reports those of Queues.
 """
 
 from typing import TYPE_CHECKING, Any, override
 
 from vcsched.cache.policy import Policy
+from vcsched.kube.objects import Queue
 from vcsched.model.work import TERMS, flaw_of_terms
 
 if TYPE_CHECKING:
@@ -25,7 +27,7 @@ class EvictionTerms(Policy):
     @override
     def arrived(self, obj: Any) -> None:
         annotations = getattr(obj.metadata, "annotations", None)  # some kinds are read without them
-        if not isinstance(annotations, dict) or TERMS.isdisjoint(annotations):
+        if not isinstance(annotations, dict) or TERMS.isdisjoint(annotations) or type(obj) is Queue:
             return
         flaw, before = flaw_of_terms(annotations, self._cache.clock()), self._told.pop(obj.metadata.uid, "")
         if flaw:

@@ -16,8 +16,8 @@ if TYPE_CHECKING:
 
 
 def closed(queue: Queue) -> Why:
-    if queue.fault:
-        return messages.QUEUE_NOT_READY(queue=queue.name, fault=queue.fault)
+    if fault := queue.fault or queue.unreadable:
+        return messages.QUEUE_NOT_READY(queue=queue.name, fault=fault)
     return messages.QUEUE_NOT_OPEN(queue=queue.name, state=queue.obj.status.state or "without a state")
 
 

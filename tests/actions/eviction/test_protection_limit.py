@@ -175,7 +175,7 @@ def test_an_unreadable_limit_is_reported():
     world = Teams(limit="a day")
     world.wait()
 
-    assert any("protection-limit is 'a day' and is ignored" in event.message for event in world.events())
+    assert any("protection-limit is 'a day'" in event.message for event in world.events())
 
 
 @pytest.mark.parametrize(

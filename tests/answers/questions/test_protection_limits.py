@@ -35,7 +35,7 @@ def tree(world):
     return world
 
 
-def test_queues_shows_the_limits_in_force_and_warns_of_ignored_values(tree, monkeypatch):
+def test_queues_shows_the_limits_in_force_and_warns_of_unreadable_values(tree, monkeypatch):
     monkeypatch.setattr(command, "ask", lambda *_: msgspec.to_builtins(queues(tree.cache, tree.scheduler, {})))
 
     plain, wide = (CliRunner().invoke(command.queues, line) for line in ("", "-o wide"))
@@ -44,17 +44,17 @@ def test_queues_shows_the_limits_in_force_and_warns_of_ignored_values(tree, monk
         "QUEUE": "PROTECTION-LIMIT", "default": "-", "lab": "24h", "strict": "0s", "typo": "24h",
     }  # fmt: skip
     assert "PROTECTION" not in plain.stdout
-    assert f"Warning: queue typo: annotation {PROTECTION_LIMIT} is '1hr' and is ignored" in plain.stderr
-    assert f"Warning: queue lab: annotation {MIN_RUNTIME} is 'soon' and is ignored" in plain.stderr
+    assert f"Warning: queue typo starts no job: annotation {PROTECTION_LIMIT} is '1hr'" in plain.stderr
+    assert f"Warning: queue lab starts no job: annotation {MIN_RUNTIME} is 'soon'" in plain.stderr
 
 
-def test_explain_shows_the_limit_in_force_and_the_ignored_values_of_the_queue_and_its_ancestors(tree):
+def test_explain_shows_the_limit_in_force_and_the_unreadable_values_of_the_queue_and_its_ancestors(tree):
     typo, default = (
         "\n".join(lines(msgspec.to_builtins(queue(tree.cache, tree.scheduler, {"key": name}))))
         for name in ("typo", "default")
     )
 
     assert "protection limit 24h" in typo
-    assert f"warn   queue typo: annotation {PROTECTION_LIMIT} is '1hr' and is ignored" in typo
-    assert f"warn   queue lab: annotation {MIN_RUNTIME} is 'soon'" in typo
+    assert f"warn   queue typo starts no job: annotation {PROTECTION_LIMIT} is '1hr'" in typo
+    assert f"warn   queue lab starts no job: annotation {MIN_RUNTIME} is 'soon'" in typo
     assert "protection" not in default

@@ -127,8 +127,8 @@ def test_a_name_with_the_amount_zero_keeps_its_column(world, options):
 @pytest.mark.limit
 @pytest.mark.parametrize(
     "capability",
-    [{GPU: 2, TPU: 8}, {f"{GPU}:H100": 2}, {GPU: 2, "cpu": "heaps"}, {GPU: 2} | misspelt(MOST_OF_ONE, "example.com/")],
-    ids=["a new name", "a GPU type", "an unreadable entry", "too many entries"],
+    [{GPU: 2, TPU: 8}, {f"{GPU}:H100": 2}, {GPU: 2} | misspelt(MOST_OF_ONE, "example.com/")],
+    ids=["a new name", "a GPU type", "too many entries"],
 )
 def test_a_capability_holds_while_jobs_use_up_the_names(world, capability):
     world.gang("typos", cpu=1, requests=misspelt())

@@ -16,9 +16,7 @@ from vcsched.model.amounts import resources
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.gpu_types import is_set_of_types
 from vcsched.model.queue import ROOT, with_named_parents
-from vcsched.model.queue_times import unreadable_times
-from vcsched.model.user_caps import unreadable_caps
-from vcsched.model.work import ignored_durations, protection_limit_s
+from vcsched.model.work import protection_limit_s
 from vcsched.reporting.queue_statuses import charged_devices
 
 if TYPE_CHECKING:
@@ -75,8 +73,7 @@ def queue_warnings(state: ClusterState, queues: Collection[Queue]) -> list[str]:
     """Return warnings about queues: unreadable settings, an error that stops a queue from being scheduled, and a
     capability that does not apply to child queues.
     """
-    readers = ignored_durations, unreadable_times, unreadable_caps
-    found = [f"queue {q.name}: {text}" for q in queues for read in readers for text in read(q.obj.metadata.annotations)]
+    found = [f"queue {q.name} starts no job: {q.unreadable}" for q in queues if q.unreadable]
     found += [_STOPPED.format(q.name, error) for q in queues if (error := state.object_faults.stopped.get(q))]
     parents = {each.obj.spec.parent for each in state.queues.values() if not state.limits.is_hierarchical} - {ROOT}
     return found + [_NOT_INHERITED.format(q.name) for q in queues if q.name in parents and state.limits.over(q.name)]

@@ -66,8 +66,8 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 def limits_of(obj: QueueObject, space: Space) -> dict[str, tuple[resources.Amounts, str]]:
     """Return a queue's capability, guarantee and deserved amounts, as field name -> (amounts, error or "").
 
-    An invalid entry is ignored, and the other entries still apply. If a field names too many unknown resources, only
-    its entries for resources that nodes offer apply.
+    An invalid entry is left out, and the other entries still apply. `policies.unreadable_limits` reports one in the
+    capability. If a field names too many unknown resources, only its entries for resources that nodes offer apply.
     """
     found: dict[str, tuple[resources.Amounts, str]] = {}
     spec = obj.spec
@@ -75,7 +75,7 @@ def limits_of(obj: QueueObject, space: Space) -> dict[str, tuple[resources.Amoun
         ("capability", spec.capability), ("guarantee", spec.guarantee.resource), ("deserved", spec.deserved),
     ):  # fmt: skip
         amounts, errors = resources.readable_amounts(listed)
-        flaws = [f"spec.{field}: {error}; that entry is ignored" for error in errors[:1]]
+        flaws = [f"spec.{field}: {error}; that entry is ignored" for error in errors[:1] if field != "capability"]
         if unread := space.ask(amounts, is_of_admin=kind_of(obj.metadata.name) == "Queue"):
             amounts = {name: amounts[name] for name in amounts if name in space.index and name not in space.unoffered}
             flaws.append(f"spec.{field}: {unread}; only the entries for resources that nodes offer apply")

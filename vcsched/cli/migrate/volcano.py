@@ -1,6 +1,7 @@
 """Migration from Volcano.
 
-Queues and scheduler.conf stay unchanged, so this module reports which of their settings behave differently in vcsched.
+Queues stay unchanged, and scheduler.conf only gains the switches that these need. So this module mostly reports which
+settings behave differently in vcsched.
 """
 
 from collections.abc import Sequence
@@ -8,7 +9,7 @@ from collections.abc import Sequence
 import msgspec
 
 from vcsched.answers.trials.conf_check import check
-from vcsched.cli.migrate import volcano_chart
+from vcsched.cli.migrate import volcano_chart, volcano_conf
 from vcsched.cli.migrate.model import Migration, Obj, Source, of_kind
 from vcsched.conf import compat
 from vcsched.daemon.options.flags import doubts, parse_options
@@ -54,6 +55,7 @@ def translate(sources: Sequence[Source]) -> Migration:
     migration.queues = [_copy(queue) for queue in of_kind(sources, GROUP, "Queue") if queue.name != "root"]
     migration.note_unknown(sources, GROUP, ("Queue", "NamespaceQueue", "PodGroup"))
     _take_configuration(sources, migration)
+    volcano_conf.add_switches(of_kind(sources, GROUP, "Queue"), migration)
     for source in filter(volcano_chart.is_values, sources):
         volcano_chart.carry_over(source, migration)
     for source in of_kind(sources, "apps", "Deployment"):
@@ -83,7 +85,8 @@ def _configurations(sources: Sequence[Source]) -> list[tuple[Source, str]]:
 def _take_configuration(sources: Sequence[Source], migration: Migration) -> None:
     found = _configurations(sources)
     if not found:
-        migration.note("scheduler.conf", "is not in the input, so it is neither checked nor written")
+        migration.note("scheduler.conf", "is not in the input, so the default of Volcano's chart is written")
+        migration.configuration = volcano_conf.DEFAULT
         return
     (source, migration.configuration), *others = found
     for other, _ in others:

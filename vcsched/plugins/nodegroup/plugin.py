@@ -46,12 +46,12 @@ class NodeGroup(Plugin):
             "enablePreferredOrder", False, about="Earlier groups of a queue's preferred list score higher."
         )
         self._rules: dict[str, Rule] = {}  # by queue
-        self._limits: dict[str, Limits] = {}  # by queue; the last ones that could be read
+        self._limits: dict[str, Limits] = {}  # by queue
         self._usage = GroupUsage(())
         self._group_ids: IntArray = np.zeros(0, dtype=np.int64)  # by row; -1 where there is no node
         self._groups: set[str | None] = set()
         self._queues_version = self._nodes_version = -1
-        self._faults: set[str] = set()
+        self._faults: dict[str, str] = {}  # why the limits cannot be read, by queue
         self._warned: set[str] = set()
 
     @override
@@ -112,9 +112,12 @@ class NodeGroup(Plugin):
     def explain(self, task: Task) -> str:
         """Return a sentence on why node groups keep a pod waiting, or "".
 
-        It names a limit that the pod would exceed, a group without nodes, or the queue's lack of any group.
+        It names a limit that is unreadable or that the pod would exceed, a group without nodes, or the queue's lack of
+        any group.
         """
         queue = task.job.queue_name if task.job is not None else ""
+        if queue in self._faults:
+            return self._faults[queue]
         for group, limits in self._limits.get(queue, {}).items():
             if name := self._excess(queue, group, task):
                 used, most = (resources.human(name, n) for n in (self._usage.used(queue, group, name), limits[name]))
@@ -144,32 +147,25 @@ class NodeGroup(Plugin):
         self._queues_version = ssn.cluster.global_version
         ancestors = ssn.queues if ssn.configuration.is_hierarchical(self.name) else {}
         known = {(rule.wanted, rule.avoided, rule.limited, rule.is_invalid): rule for rule in self._rules.values()}
-        last_good, self._limits, self._rules, self._faults = self._limits, {}, {}, set()
+        self._limits, self._rules, self._faults = {}, {}, {}
         for name, queue in ssn.queues.items():
             with ssn.isolate(queue):
-                limits, is_invalid = self._limits_of(ssn, queue, last_good.get(name, {}))
-                if limits:
+                if limits := self._limits_of(queue):
                     self._limits[name] = limits
-                parts = (*affinity_of(queue, ancestors), name if limits else "", is_invalid)
+                parts = (*affinity_of(queue, ancestors), name if limits else "", name in self._faults)
                 self._rules[name] = known.setdefault(parts, Rule(*parts))
         return True
 
-    def _limits_of(self, ssn: Session, queue: Queue, last_good: Limits) -> tuple[Limits, bool]:
-        """Return a queue's limits by node group, and whether the queue must get no nodes at all.
-
-        If the annotation with the limits is invalid, the `last_good` limits are returned. A compatibility switch
-        decides whether the queue then gets no nodes.
-        """
+    def _limits_of(self, queue: Queue) -> Limits:
+        """Return a queue's limits by node group. If they cannot be read, record why in `_faults`."""
         try:
-            return limits_of(queue), False
+            return limits_of(queue)
         except ValueError as error:
-            is_invalid = ssn.compat.node_group_fault_blocks
-            then = "the last good limits hold" if last_good else "it has no limits"
-            self._faults.add(
-                f"Queue {queue.name}: annotation {NODE_GROUP_LIMITS}: {error}; write it like "
-                f'{{"group": {{"cpu": "8"}}}}; until then {"it gets no node" if is_invalid else then}'
+            self._faults[queue.name] = (
+                f"queue {queue.name} gets no node: annotation {NODE_GROUP_LIMITS}: {error}; "
+                'write it like {"group": {"cpu": "8"}}'
             )
-            return last_good, is_invalid
+            return {}
 
     def _read_nodes(self, ssn: Session) -> bool:
         """Return whether a node has come, gone or changed its group since the last call."""
@@ -192,7 +188,7 @@ class NodeGroup(Plugin):
         for queue, rule in sorted(self._rules.items()):
             for group in rule.groups.union(self._limits.get(queue, ())) - self._groups:
                 missing.setdefault(group, _no_such_group(queue, group))
-        faults = self._faults.union(missing.values())
+        faults = {*self._faults.values(), *missing.values()}
         for sentence in sorted(faults - self._warned):
             log.warning("plugin nodegroup: %s", sentence)
         self._warned = faults

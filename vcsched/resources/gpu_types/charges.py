@@ -266,7 +266,7 @@ class GpuTypes:
         A GPU resource gets type columns once the cluster has had several types of it, or once a queue names one of its
         types.
         """
-        if not self._rules.is_on:
+        if not (self._rules.is_on or any(is_typed(name) for name in self._space.names)):
             return []
         offered = sorted({name for types in {each.types for each in self._nodes.values()} for name in types})
         names = [name for name in (*self._space.names, *self._sets) if is_typed(name)]

@@ -41,7 +41,7 @@ _CACHED: Final = 1_000  # selections; with more, the next change of a node drops
 class TypeRules(NamedTuple):
     """The configuration that decides which GPU types a pod can use.
 
-    - `is_on`: whether GPUs are counted by type at all.
+    - `is_on`: whether GPUs are counted by type even if no queue names a type.
     - `taints`, `affinity`, `capabilities`: whether the scheduler enforces taints, node affinity and queue capabilities.
       Only a rule that is enforced can rule a type out.
     - `is_autoscaled`: whether an autoscaler may add nodes of types that the cluster lacks now.

@@ -23,10 +23,15 @@ from tests.support.e2e.controllers import wait
 from vcsched.controllers import jobflow, kinds
 from vcsched.kube import keys
 from vcsched.model.limits import ROLES
+from vcsched.model.queue_times import KEYS as TIMES
+from vcsched.model.queue_times import unreadable_times
+from vcsched.model.user_caps import unreadable_caps
+from vcsched.model.work import unreadable_protections
 
 pytestmark = pytest.mark.controlplane
 
 MIN, MAX = keys.JDB_MIN_AVAILABLE, keys.JDB_MAX_UNAVAILABLE
+GPU = keys.NVIDIA_GPU
 
 
 def pod(annotations, scheduler="volcano", **fields):
@@ -108,6 +113,25 @@ def test_the_policies_check_queues_groups_pods_and_the_rest(user):
     for name in ("root", "default"):
         assert "can not be deleted" in user.failure(lambda name=name: user.delete(kinds.QUEUE, name))
     assert "cannot be modified" in user.failure(lambda: user.patch(kinds.QUEUE, "root", {"spec": shares(cpu="1")}))
+
+
+def test_the_policies_refuse_the_settings_of_a_queue_that_the_scheduler_cannot_read(user):
+    durations = ["0", "+0", "1d12h", "1.5h", ".5w", "300µs", "", "1", "00", "-1h", "1hr", "1 h", "1h ", "7-00:00:00"]
+    gpus = ["0", " 8 ", f"{GPU}=8, {GPU}:T4 = 4", "nvidia.com/mig-1g.5gb=1", "gpu.intel.com/i915=1", "", "8,", "=8"]
+    gpus += ["-1", "1.5", "cpu=1", "gpu=1", "a.io/b:gpu=1", f"{GPU}:a|b=1", f"{GPU}:=1", f"{GPU}:8", "9" * 10]
+    stated = [{key: text} for key in (*TIMES, keys.PROTECTION_LIMIT, keys.MIN_RUNTIME) for text in durations]
+    stated += [{keys.MAX_GPUS_PER_USER: text} for text in gpus]
+    stated += [{keys.MAX_JOBS_PER_USER: text} for text in ("1", " 05", "0", "", "1.5", "many", "9" * 10)]
+    readers = unreadable_times, unreadable_protections, unreadable_caps
+    table = [(queue("x", each), next(iter(each)) * any(read(each) for read in readers)) for each in stated]
+    table += [(queue("x", capability={name: 1}), "one type") for name in (f"{GPU}:a|b", f"{GPU}:", "cpu:fast")]
+    table += [(queue("x", capability={f"{GPU}:T4": 1, "requests.cpu": 1}), "")]
+    table += [(queue("x", {keys.NODE_GROUP_LIMITS: "{"}), "")]  # Volcano accepts it
+
+    assert mismatches(user, table) == []
+    user.create(queue("capped", {keys.MAX_JOBS_PER_USER: "5"}))
+    typo = {"metadata": {"annotations": {keys.MAX_JOBS_PER_USER: "5x"}}}
+    assert keys.MAX_JOBS_PER_USER in user.failure(lambda: user.patch(kinds.QUEUE, "capped", typo))
 
 
 def test_the_policies_admit_the_largest_job_and_flow_and_no_larger_one(user):

@@ -78,7 +78,6 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
     rendered = chart(*[BEFORE_POLICIES] * webhook, custom=custom, network_policy={"enable": False})
     plugins = "  - name: numa-aware\n  - {name: fairshare, arguments: {fairshare.persistState: 'true'}}\n"
     plugins += "  - {name: deviceshare, arguments: {deviceshare.VGPUEnable: true}}\n"
-    plugins += "  - name: network-topology-aware\n"
     everything = {
         "scheduler_config_override": CONFIGURATION + plugins + "metrics: {type: prometheus_adaptor}\n",
         "scheduler_feature_gates": "SchedulingGatesQueueAdmission=true",
@@ -222,7 +221,7 @@ def test_the_scheduler_may_read_a_plugin_s_kinds_only_if_the_plugin_is_configure
         role = chart(custom={"scheduler_config_override": configuration})["ClusterRole/vcsched-scheduler"]
         return {group for group, *_ in rights(role)}
 
-    assert groups(CONFIGURATION) - groups("actions: allocate") == {"batch.volcano.sh"}
+    assert groups(CONFIGURATION) - groups("actions: allocate") == {"batch.volcano.sh", "topology.volcano.sh"}
     assert groups("tiers: [{plugins: [{name: numa-aware}]}]") - groups("actions: allocate") == {"nodeinfo.volcano.sh"}
 
 
@@ -441,10 +440,11 @@ def test_the_scheduler_may_watch_exactly_what_it_watches(custom):
     watched += [source for source in SOURCES if source.family in options.gangs_from]
     watched += sources_in(options.workload_kinds)
     watched += autoscalers.WATCHED if options.node_autoscaling != "false" else ()
+    of_plugins = {("batch.volcano.sh", "jobs"), ("topology.volcano.sh", "hypernodes")}
 
     allowed = {right[:2] for right in rights(objects["ClusterRole/vcsched-scheduler"]) if right[2] == "watch"}
 
-    assert allowed == {(each.group, each.plural) for each in watched} | {("batch.volcano.sh", "jobs")}  # reservation
+    assert allowed == {(each.group, each.plural) for each in watched} | of_plugins
 
 
 def test_a_configuration_may_be_a_map():

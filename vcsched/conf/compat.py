@@ -101,7 +101,8 @@ class Compatibility:
         "ignore",
         "ignore",
         "A hard topology that names an unknown tier or none, or whose plugin is not configured, is ignored with a "
-        "warning and a condition. With `pend`, the job waits.",
+        "warning, and so is a topology requirement that vcsched does not read. With `pend`, which the shipped "
+        "configuration sets, the job waits.",
     )
     volcano_topology: bool = _switch(
         "volcanoTopology",

@@ -32,6 +32,7 @@ class Derived:
     __slots__ = (
         "about", "groups", "is_evicted_whole", "is_missing", "kind",
         "labels", "minimum_scale", "name", "names", "needs_admission", "never_preempts", "note", "obstacle", "sent",
+        "unread_topology",
     )  # fmt: skip
 
     def __init__(self) -> None:
@@ -43,6 +44,7 @@ class Derived:
         self.obstacle = ""  # why it has no PodGroup
         self.is_missing = False  # whether the obstacle is an object that does not exist
         self.note = ""
+        self.unread_topology = ""  # see `Workload`
         self.needs_admission = False  # its user has stated `minResources`
         self.is_evicted_whole = False
         self.minimum_scale = 0  # of a service whose minimum is lower once it runs

@@ -103,6 +103,7 @@ class Job:
         "fit_errors",
         "freed_until",
         "gated_count",
+        "had_unread_annotation",
         "has_crashed",
         "invalid",
         "is_over_protected_share",
@@ -174,6 +175,7 @@ class Job:
         self.queue_name = ""  # the named queue or, with a denial, the one that its started pods count against
         self.priority = 0
         self.priority_class = ""
+        self.had_unread_annotation = False  # see `cache.gangs.unread_annotations`
         self.is_over_protected_share = False  # applies to its next pods only; see `plugins._automatic.protected_share`
         self.preemptable = False
         self.waiting_time: float | None = None  # seconds

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from vcsched.cache.gangs.unread_annotations import unread_topology
 from vcsched.cache.topology.domains import HYPERNODES, TreeKey
 from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.model.status import ALLOCATED, HOLDING, PIPELINED
@@ -122,6 +123,9 @@ class Topology:
         self._layouts.pop(job, None)
 
     def _build(self, job: Job) -> GangLayout | None:
+        if self._ssn.compat.unresolved_topology == "pend" and (unread := unread_topology(job)):
+            flaw = f"vcsched does not read {unread}, which may require a topology; correct or remove it"
+            return GangLayout(self.plain(job).gang, flaw=flaw)
         if has_network_topology(job):
             return self._of_group(job)
         is_annotated = job.obj is not None and not ANNOTATIONS.isdisjoint(job.obj.metadata.annotations)

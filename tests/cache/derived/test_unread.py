@@ -4,7 +4,9 @@ import json
 
 import pytest
 
+from tests.support.e2e.daemon import CONFIGURATION as SHIPPED
 from tests.support.workloads.operators import everything, indexed, made, pod, samples, template
+from tests.support.workloads.world import WorkloadWorld
 from vcsched.answers.questions.podgroup import podgroup
 from vcsched.kube import keys
 from vcsched.kube.link import Event
@@ -154,6 +156,39 @@ def test_a_misspelt_annotation_is_reported_once_for_a_job_and_stops_nothing(worl
     (event,) = reports(world)
     assert (event.about.name, MISSPELT in event.message) == (about, True)
     assert warnings(world) == [event.message]
+
+
+@pytest.mark.parametrize("place", ["PodGroup", "vcjob", "tasks of a vcjob", "bare pod", "template of a Job"])
+def test_as_shipped_a_job_with_a_misspelt_requirement_waits_and_names_it(place):
+    world = WorkloadWorld(SHIPPED)
+    world.nodes(1, cpu=8)
+
+    assert world.create(*misspelt_on(place)) == 0
+    assert MISSPELT in world.scheduler.diagnoser.diagnose(world.gang_of()).sentence
+
+
+def test_as_shipped_a_job_starts_once_the_misspelt_annotation_is_removed():
+    world = WorkloadWorld(SHIPPED)
+    world.nodes(1, cpu=8)
+    group, *pods = misspelt_on("PodGroup")
+    assert world.create(group, *pods) == 0
+
+    del group["metadata"]["annotations"][MISSPELT]
+
+    assert world.create(group) == 2
+
+
+@pytest.mark.parametrize(("constraint", "bound"), [(RACK, 0), ({"packConstraint": {"preferred": "rack"}}, 3)])
+def test_as_shipped_an_unread_field_of_an_owner_stops_the_gang_unless_it_is_a_preference(constraint, bound):
+    world, gang = WorkloadWorld(SHIPPED), sample("PodGang")
+    gang["spec"]["podgroups"][0]["topologyConstraint"] = constraint
+    world.nodes(1, cpu=8)
+    assert world.create(*everything(gang)) == bound
+
+    del gang["spec"]["podgroups"][0]["topologyConstraint"]
+    world.create(gang)
+
+    assert len(world.binds()) == 3
 
 
 def test_a_job_that_is_made_again_is_reported_again(world):

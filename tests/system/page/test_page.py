@@ -41,7 +41,6 @@ LIT = {
     "directives/repeat.js": "083140026ecd8665fedd15b17769f9d516252a9f1502f1e91e6967686ee82626",
 }
 """lit-html 3.3.3, as npm has it."""
-WITH_TOPOLOGY = f"{CONFIGURATION}  - name: network-topology-aware\n"
 VIEWS = ("queues", "jobs", "nodes", "try", "jobs/default/wide", "nodes/cpu-0", "log", "history/train", "usage")
 SIZES = ((1440, 900), (1024, 768), (390, 844))
 
@@ -76,7 +75,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     with ApiServer(objects) as server, served(tmp_path_factory.mktemp("history"), records(), is_temporary=True) as url:
         config = server.write_kubeconfig(tmp_path_factory.mktemp("page") / "kubeconfig")
         with as_installed(
-            config, f"--page-address=127.0.0.1:{port}", f"--history-url={url}", configuration=WITH_TOPOLOGY
+            config, f"--page-address=127.0.0.1:{port}", f"--history-url={url}", configuration=CONFIGURATION
         ):
             wait(lambda: told(f"http://127.0.0.1:{port}", "jobs?state=runs")["count"] == 2)
             yield f"http://127.0.0.1:{port}"

@@ -44,7 +44,6 @@ class Groups:
         self.pod_queues = PodQueues(cluster_state)
         self.namespace_queues: dict[str, str] = {}  # the default queue of namespaces that name one
         self.stopped_owners: dict[str, str] = {}  # namespaces by uid; the `minResources` of their groups do not count
-        self.reported_unread: set[Job] = set()  # see `unread_annotations`
         self.on_drop: Callable[[Job], None] | None = None
         self.on_gone: Callable[[Job], None] | None = None
         self.on_group_gone: Callable[[Job], None] | None = None
@@ -69,7 +68,6 @@ class Groups:
             self.on_drop(job)
         if self.on_group_gone is not None:
             self.on_group_gone(job)
-        self.reported_unread.discard(job)
         self.history.park(job)
         self._accounting.detach(job)
         self._forget_waiting(job)

@@ -1,4 +1,4 @@
-"""Warns about topology annotations on PodGroups and pods that vcsched ignores. The warnings do not affect scheduling.
+"""Finds the topology annotations on PodGroups and pods that vcsched does not read, and warns about them.
 
 A vcjob's annotations are covered, because they are copied to its PodGroup. `cache.derived` warns about the annotations
 of other workloads.
@@ -11,7 +11,7 @@ from vcsched.kube.link import Event, Reference
 from vcsched.kube.objects import KINDS
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.references import controller_ref
-from vcsched.kube.workloads.unread import note_on_annotations
+from vcsched.kube.workloads.unread import unread_annotations
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -35,10 +35,11 @@ def report(cache: SchedulerCache, job: Job, obj: Pod | PodGroup, noted: str = ""
     The event goes to the controller of `obj`, or else to `obj` itself. Annotations that the text `noted` mentions are
     skipped, because they were reported already.
     """
-    meta, reported = obj.metadata, cache.groups.reported_unread
-    if job in reported or not (note := note_on_annotations([name for name in meta.annotations if name not in noted])):
+    meta = obj.metadata
+    names = [] if job.had_unread_annotation else [name for name in meta.annotations if name not in noted]
+    if not (note := unread_annotations(names).note):
         return
-    reported.add(job)
+    job.had_unread_annotation = True
     if (owner := controller_ref(meta)) is not None:
         about = Reference(owner.kind, meta.namespace, owner.name, owner.uid, owner.api_version)
     else:
@@ -47,15 +48,24 @@ def report(cache: SchedulerCache, job: Job, obj: Pod | PodGroup, noted: str = ""
     cache.outbox.send(Event(about, "Warning", REASON_NOT_READ, printable(note)))
 
 
+def unread_topology(job: Job) -> str:
+    """Return the path of a field or annotation that may require a topology of a job but is not read, or ""."""
+    if job.derived is not None and job.derived.unread_topology:
+        return printable(job.derived.unread_topology)
+    return printable(unread_annotations(_annotation_names(job)).topology) if job.had_unread_annotation else ""
+
+
 def topology_warnings(job: Job) -> list[str]:
     """Return warnings about a job's topology requirements that vcsched does not read or has ignored."""
     noted = job.derived.note if job.derived is not None else ""
-    names = {name for task in job.tasks.values() for name in task.pod.metadata.annotations}
     ignored = ""
-    if job.obj is not None:
-        names.update(job.obj.metadata.annotations)
-        for condition in (*job.obj.status.conditions, *job.conditions_sent):
-            if condition.type == _IGNORED:
-                ignored = condition.message
-    unread = printable(note_on_annotations(sorted([name for name in names if name not in noted])))
+    for condition in () if job.obj is None else (*job.obj.status.conditions, *job.conditions_sent):
+        if condition.type == _IGNORED:
+            ignored = condition.message
+    unread = printable(unread_annotations([name for name in _annotation_names(job) if name not in noted]).note)
     return [text for text in (noted, unread, ignored and f"the job is placed without its topology: {ignored}") if text]
+
+
+def _annotation_names(job: Job) -> list[str]:
+    names = {name for task in job.tasks.values() for name in task.pod.metadata.annotations}
+    return sorted(names if job.obj is None else names.union(job.obj.metadata.annotations))

@@ -144,6 +144,8 @@ def configuration(*, preempt: bool, reclaim: bool) -> str:
     actions = ["enqueue", "allocate", *["preempt"] * preempt, *["reclaim"] * reclaim, "backfill"]
     return f"""\
 actions: "{", ".join(actions)}"
+compatibility:
+  unresolvedTopology: pend
 tiers:
 - plugins:
   - name: priority
@@ -154,6 +156,7 @@ tiers:
   - name: reservation
 - plugins:
   - name: overcommit
+  - name: resourcequota
   - name: drf
     enablePreemptable: false
   - name: predicates
@@ -162,4 +165,5 @@ tiers:
   - name: nodeorder
   - name: binpack
   - name: fragmentation
+  - name: network-topology-aware
 """

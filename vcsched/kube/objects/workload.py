@@ -100,6 +100,7 @@ class Workload(Object, frozen=True, kw_only=True):
     - `size`: the number of all pods, or 0 if unknown.
     - `flaw`: an error in the object that keeps its pods from being scheduled, or "".
     - `note`: a warning about fields of the object that vcsched ignores, or "".
+    - `unread_topology`: the path of such a field that may require a topology, or "".
     - `deadline`: the unix time at which the workload's controller stops the workload, or 0.
     - `is_stopped`: the workload is suspended, is deleted or has ended, and gets no further pods.
     - `spare_failures`: how many more pods can be evicted before the Job controller or training-operator fails the
@@ -121,6 +122,7 @@ class Workload(Object, frozen=True, kw_only=True):
     never_preempts: bool = False
     flaw: str = ""
     note: str = ""
+    unread_topology: str = ""
     summary: Summary | None = None
     succeeded: int = 0
     deadline: float = 0.0

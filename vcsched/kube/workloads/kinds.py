@@ -261,8 +261,9 @@ def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload
         outline = source.rule(obj)
     except FieldError as error:
         outline = Outline(minimum=1, fields={"flaw": str(error)})
-    if not (outline.fields.get("flaw") or outline.fields.get("note")):
-        outline.fields["note"] = unread.note_on(obj, outline.read)
+    if not outline.fields.get("flaw"):
+        note, outline.fields["unread_topology"] = unread.unread_of(obj, outline.read)
+        outline.fields["note"] = outline.fields.get("note") or note
     pod_sets = outline.pod_sets
     said = source.status_of(obj) if source.family == OWNERS else status.Status()
     minimum = sum(pods.least for pods in pod_sets) if outline.minimum is None else outline.minimum
@@ -362,8 +363,14 @@ def is_inherited(annotation: str) -> bool:
 
 def from_metadata(source: Source, api_version: str, meta: ObjectMeta) -> Workload:
     """Return a `Workload` made from metadata alone, for an owner that forms no gang itself."""
-    note = unread.note_on({"metadata": {"annotations": meta.annotations}}, ())
-    return Workload(metadata=_trimmed(source, meta, {}), source=source.name, api_version=api_version, note=note)
+    note, topology = unread.unread_of({"metadata": {"annotations": meta.annotations}})
+    return Workload(
+        metadata=_trimmed(source, meta, {}),
+        source=source.name,
+        api_version=api_version,
+        note=note,
+        unread_topology=topology,
+    )
 
 
 def _trimmed(source: Source, meta: ObjectMeta, translated: dict[str, str]) -> ObjectMeta:

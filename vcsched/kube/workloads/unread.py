@@ -1,4 +1,4 @@
-"""Finds the scheduling requirements in a workload that vcsched ignores, so that the user can be warned.
+"""Finds the scheduling requirements in a workload that vcsched ignores, so that the user is told.
 
 Requirements are recognised by field names, such as `schedulingPolicy` or any name that contains "topology". This needs
 no schema, so it also works for later API versions and for the kinds in `--workload-kinds`. Fields that are copied into
@@ -6,7 +6,7 @@ the pods' spec are skipped, because the scheduler reads them on the pods.
 """
 
 from collections.abc import Collection, Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
 from vcsched.kube import keys
 from vcsched.kube.workloads.outline import Obj
@@ -23,31 +23,36 @@ _DEEPEST = 12
 _MOST_NAMED = 5
 
 
-def note_on(obj: Obj, read: Collection[str]) -> str:
-    """Return a sentence that names the scheduling requirements of an object that vcsched ignores, or "".
+class Unread(NamedTuple):
+    """What vcsched does not read of an object. Each text is "" if there is nothing to say.
 
-    `read` has the paths of the fields that vcsched honours.
+    - `note`: a sentence that names all such scheduling requirements.
+    - `topology`: the path of the first that may require a topology, rather than prefer one.
     """
-    found: list[str] = []
+
+    note: str
+    topology: str
+
+
+def unread_of(obj: Obj, read: Collection[str] = ()) -> Unread:
+    """Find the scheduling requirements of an object that vcsched ignores. `read` has the paths of those it honours."""
+    found: list[tuple[str, bool]] = []
     for part in "metadata", "spec":
         _search(obj.get(part), part, found, _DEEPEST)
-    return _note([path for path in found if path not in read])
+    found = [(path[:200], is_required) for path, is_required in found if path not in read]
+    paths = list(dict.fromkeys([path for path, _ in found]))
+    more = f" and {len(paths) - _MOST_NAMED} more" if len(paths) > _MOST_NAMED else ""
+    note = f"vcsched does not read {', '.join(paths[:_MOST_NAMED])}{more}" if paths else ""
+    return Unread(note, next((path for path, is_required in found if is_required), ""))
 
 
-def note_on_annotations(names: Iterable[str]) -> str:
-    """Return a sentence that names the topology annotations among `names` that vcsched does not read, or ""."""
-    return _note([f"metadata.annotations.{name}" for name in names if _asks_for_topology(name, "annotations")])
+def unread_annotations(names: Iterable[str]) -> Unread:
+    """Find the topology annotations among `names` that vcsched does not read."""
+    return unread_of({"metadata": {"annotations": dict.fromkeys(names, True)}})
 
 
-def _note(paths: list[str]) -> str:
-    unread = [path[:200] for path in dict.fromkeys(paths)]
-    if not unread:
-        return ""
-    more = f" and {len(unread) - _MOST_NAMED} more" if len(unread) > _MOST_NAMED else ""
-    return f"vcsched does not read {', '.join(unread[:_MOST_NAMED])}{more}; the pods are placed without that"
-
-
-def _search(value: Any, path: str, found: list[str], depth: int) -> None:
+def _search(value: Any, path: str, found: list[tuple[str, bool]], depth: int) -> None:
+    """Add the path of each requirement below `value` to `found`, and whether it may require a topology."""
     if type(value) is list and depth:
         for item in value:
             _search(item, path + "[]", found, depth - 1)
@@ -56,10 +61,18 @@ def _search(value: Any, path: str, found: list[str], depth: int) -> None:
         for name, inner in value.items():
             if not inner or name in _OF_PODS:
                 continue
-            if section in _SECTIONS or _asks_for_topology(name, section):
-                found.append(f"{path}.{name}")
+            is_topology = _asks_for_topology(name, section)
+            if is_topology or section in _SECTIONS:
+                found.append((f"{path}.{name}", is_topology and not _is_preference(name, inner, depth)))
             elif type(inner) in (dict, list):
                 _search(inner, f"{path}.{name}", found, depth - 1)
+
+
+def _is_preference(name: str, value: Any, depth: int) -> bool:
+    """Return whether a field is named as a preference, or has only such fields."""
+    if "preferred" in name.lower():
+        return True
+    return depth > 0 and type(value) is dict and all(_is_preference(key, value[key], depth - 1) for key in value)
 
 
 def _asks_for_topology(name: str, section: str) -> bool:

@@ -31,6 +31,7 @@ def describe(derived: Derived, member: Member) -> None:
         derived.names += (derived.name,)
     derived.about, derived.labels = reference_of(shown), member.chain[-1].metadata.labels
     derived.note = next((each.note for each in (origin, *member.chain) if each.note), "")
+    derived.unread_topology = max([each.unread_topology for each in (origin, *member.chain)])
     derived.needs_admission = origin.min_resources is not None
 
 

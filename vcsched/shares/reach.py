@@ -76,7 +76,8 @@ class FormReach(NamedTuple):
     """The nodes on which pods of one form could run.
 
     - `slots`: how many such pods would fit the `allowed` nodes if these nodes were empty.
-    - `pools`: the indexes of the pools of tainted nodes that could take such a pod.
+    - `pools`: the indexes of the pools of tainted nodes that could take such a pod, if no maintenance were announced.
+      They count for the queues' shares, which must not shrink before a maintenance begins.
     - `is_confined`: whether affinity or node groups exclude some untainted node.
     - `allowed`: a mask of the nodes that taints, affinity, node groups and health allow.
     - `closed`: the nodes that are excluded only because of their health, if there are any.
@@ -119,7 +120,8 @@ class NodePools:
         self.tainted: IntArray = np.flatnonzero(self._alive & is_tainted)
         self.pool_of: IntArray = self._ids[self.tainted].astype(np.int64)
         self.out_of_service: BoolArray = np.array([_is_out_of_service(taints) for taints in self._taints])
-        self.out_of_service |= np.array([each.is_closed for each in pools])
+        self._is_closed: BoolArray = np.array([each.is_closed for each in pools])
+        self.out_of_service |= self._is_closed
         self.in_service: BoolArray = self._alive & ~self.out_of_service[self._ids]
         self._allowed: dict[tuple[tuple[Toleration, ...], NodeRule, Groups | None], BoolArray] = {}
         self._open: dict[tuple[int, float], BoolArray] = {}  # by the id of a mask in `_allowed`, and `runs_into`
@@ -137,12 +139,17 @@ class NodePools:
                 self._allowed.clear()
                 self._open.clear()
             slots = self.slots(form, groups, self._cluster_state.nodes.alloc[:, : self._n], runs_into)
-            pools = np.unique(self.pool_of[slots[self.tainted] > 0]).tolist() if len(self.tainted) else []
+            pools = self._pools_for(form, groups) if len(self.tainted) else []
             allowed, closed = self._open_to(form, groups, runs_into), self._closed_to(form, groups, runs_into)
             is_confined = bool((self._untainted & ~allowed).any())
             found = by_groups[groups, runs_into] = FormReach(
                 int(slots.sum()), tuple(pools), is_confined, allowed, closed
             )
+        return found
+
+    def _pools_for(self, form: Form, groups: Groups | None) -> list[int]:
+        slots = self.slots(form, groups, self._cluster_state.nodes.alloc[:, : self._n])
+        found: list[int] = np.unique(self.pool_of[(slots[self.tainted] > 0) & ~self._is_closed[self.pool_of]]).tolist()
         return found
 
     def slots(self, form: Form, groups: Groups | None, capacity: FloatArray, runs_into: float = -inf) -> FloatArray:

@@ -214,6 +214,27 @@ def test_queues_share_the_nodes_that_their_jobs_can_use(hours, bound):
     assert (world.bound("long"), world.bound("other")) == bound
 
 
+@pytest.mark.parametrize("taints", [[], [{"key": GPU, "effect": "NoSchedule"}]])
+def test_a_queue_keeps_its_share_until_the_maintenance_begins(taints):
+    def share():
+        return next(each.deserved for each in queues(world.cache, world.scheduler, {}).queues if each.name == "first")
+
+    world = Cluster(2, EVICTING)
+    for name in "n-0", "n-1":
+        world.get("Node", name)["spec"]["taints"] = taints
+    world.maintain("n-1", in_s=2 * HOUR)
+    array = ONE | {"pods": 8, "min_member": 1, "spec": {"tolerations": [{"operator": "Exists"}]}}
+    for name in "first", "second":
+        world.queue(name)
+        world.start(name, queue=name, **array)
+    world.after(HOUR)
+    assert (world.bound("first"), world.evicted(), share()) == (8, [], "8")
+
+    world.after(HOUR + 1)
+
+    assert share() == "4"
+
+
 def test_a_short_job_leaves_the_other_nodes_to_long_ones():
     world = Cluster(2)
     world.maintain("n-1", in_s=2 * HOUR)

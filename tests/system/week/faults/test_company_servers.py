@@ -5,7 +5,7 @@ import pytest
 from tests.system.week.clock import HOUR, MINUTE
 from tests.system.week.company.configurations import CONFIGURATIONS
 from tests.system.week.company.scenario import gpus
-from tests.system.week.faults.marks import faulty, require
+from tests.system.week.faults.marks import require
 
 pytestmark = pytest.mark.slow
 
@@ -154,9 +154,7 @@ def test_evictions_that_a_budgets_status_never_shows_delay_no_further_owner(comp
     assert chat.running == serving
 
 
-@pytest.mark.parametrize(
-    "is_announced", [False, faulty(True, reason="shares shrink at the notice, although the nodes are still in service")]
-)
+@pytest.mark.parametrize("is_announced", [False, True])
 def test_a_server_within_its_deserved_amount_is_not_reclaimed_a_day_before_a_maintenance(company_of, is_announced):
     cluster = company_of(1, "gang", serving=8, llm=8)
     server = cluster.add_server("chat", "serving", 4, gpus=2)

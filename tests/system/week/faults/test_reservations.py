@@ -179,6 +179,24 @@ def test_a_borrower_backfills_before_an_owner_only_up_to_known_ends(cluster_of, 
     assert cluster.starts(owner, HOUR + MINUTE), cluster.why(owner)
 
 
+@pytest.mark.parametrize(("conf", "starts_within_s"), [("shipped", 4 * HOUR), ("impatient", 2 * HOUR)])
+def test_false_estimates_delay_an_owner_by_one_pod_at_most_and_protect_nothing_from_reclaim(
+    cluster_of, conf, starts_within_s
+):
+    cluster = cluster_of(conf, h100=2)
+    cluster.set_weight("b", 100)
+    cluster.submit("own", "b", gpus=8, work_s=2 * HOUR, estimate_s=2 * HOUR)
+    cluster.run(MINUTE)
+    owner = cluster.submit("owner", "b", size=2, gpus=7)
+    cluster.run(20 * MINUTE)
+    lie = {"gpus": 8, "work_s": 3 * HOUR, "estimate_s": 10 * MINUTE}
+    assert cluster.starts(cluster.submit("liar", "a", **lie), MINUTE)
+
+    keep_submitting(cluster, "a", HOUR, **lie)
+
+    assert cluster.starts(owner, starts_within_s), cluster.why(owner)
+
+
 def test_an_owner_leaves_no_free_node_to_a_borrower_on_a_guess(cluster_of):
     cluster = cluster_of("shipped", h100=2, a100=1)
     cluster.submit("known", "a", gpus=8, model="h100", estimate_s=2 * HOUR, work_s=2 * HOUR)

@@ -8,9 +8,13 @@ condition is met and no untried job is left.
 
 Queues that have reached their share, and jobs that would borrow, are postponed to a second round. That decision must
 not depend on which other jobs are tried. Otherwise, skipping a blocked job would change the order of the other jobs.
+
+If the configuration preempts, a postponed job that could start takes its queue's jobs of a lower priority with it to
+the second round. They would otherwise start first, only for it to preempt them.
 """
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
+from math import inf
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -34,17 +38,19 @@ class QueueRotation:
     """Hands out the jobs that an action tries, going from queue to queue in queue order.
 
     Call `next_queue`, then `next_job` for that queue, and then `again` to put the queue back. The jobs are those in
-    `jobs`, and the blocked jobs in `retry_candidates`. Jobs in `done` are skipped.
+    `jobs`, and the blocked jobs in `retry_candidates`. Jobs in `done` are skipped. `could_go` says
+    whether the action would now succeed with a job.
     """
 
     def __init__(
         self,
         ssn: Session,
+        could_go: Callable[[Job], bool],
         jobs: Collection[Job],
         retry_candidates: RetryCandidates = NOBODY,
         done: Collection[Job] = (),
     ) -> None:
-        self._ssn = ssn
+        self._ssn, self._could_go = ssn, could_go
         self._retry_candidates = retry_candidates
         self._done = done
         self._waiting: dict[Queue, Waiting[Job]] = {}  # of queues that have had a turn
@@ -54,6 +60,7 @@ class QueueRotation:
             assert job.queue is not None
             self._listed.setdefault(job.queue, []).append(job)
         self._postponed: dict[Queue, list[Job]] = {}
+        self._preemptors: dict[Queue, int] = {}  # the priority of each queue's first postponed job that could go
         has_shares = ssn.queue_shares.allow_borrowing and bool(jobs or retry_candidates.met)
         self._is_shared = has_shares and bool(np.count_nonzero(ssn.queue_table.jobs) > 1)
         self._postpones = self._is_shared  # False in the second round
@@ -112,9 +119,11 @@ class QueueRotation:
             if (job.blocked is None or not job.blocked.stands()) and job not in self._done:
                 with self._ssn.isolate(job):
                     self._borrows = self._is_shared and borrows(self._ssn, job)
-                if not (self._borrows and self._postpones):
+                if not (self._postpones and (self._borrows or job.priority < self._preemptors.get(queue, -inf))):
                     return job
                 self._postponed.setdefault(queue, []).append(job)
+                if queue not in self._preemptors and _may_preempt(self._ssn, job) and self._could_go(job):
+                    self._preemptors[queue] = job.priority
         return None
 
     def again(self, queue: Queue, job: Job | None = None) -> None:
@@ -159,3 +168,9 @@ class QueueRotation:
             self._open.pop()
         self._queues = orders.queue_of_queues(self._ssn, {job.queue: None for job in self._fresh if job.queue})
         return False
+
+
+def _may_preempt(ssn: Session, job: Job) -> bool:
+    """Return whether a job may evict jobs of a lower priority: for its minimum, or for a further replica."""
+    is_above_some = ssn.configuration.preempts and job.priority > min(ssn.cluster_state.priorities.counts)
+    return is_above_some and (job.is_service() or not job.has_started())

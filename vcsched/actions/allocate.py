@@ -62,7 +62,7 @@ class Allocate:
             )
         else:
             left = [job for job in untried if job not in done] if done else untried
-            self._take_turns(ssn, QueueRotation(ssn, left, retry_candidates, done), work)
+            self._take_turns(ssn, QueueRotation(ssn, self._could_start, left, retry_candidates, done), work)
         for job in first:
             if job.counts[PIPELINED] and ssn.eviction_policy.keeps_nominations:
                 ssn.blocked_jobs.lift(job)  # its further pods have failed, but each session must hold these nodes
@@ -78,7 +78,7 @@ class Allocate:
             ahead = [job for job in left if job.priority > gang.precedence()]
             if ahead and not self._could_be_whole(ssn, gang, work):
                 continue  # a gang that cannot be completed does not change the order
-            self._take_turns(ssn, QueueRotation(ssn, ahead), work)
+            self._take_turns(ssn, QueueRotation(ssn, self._could_start, ahead), work)
             for job in ahead:
                 del left[job]
             more = False
@@ -88,7 +88,7 @@ class Allocate:
                     _hold_what_fits(ssn, gang)
             if not more:
                 left.pop(gang, None)
-        self._take_turns(ssn, QueueRotation(ssn, list(left)), work)
+        self._take_turns(ssn, QueueRotation(ssn, self._could_start, list(left)), work)
 
     def _take_turns(self, ssn: Session, turns: QueueRotation, work: dict[Job, Work]) -> None:
         """Try to place each job that the rotation `turns` yields. Block the jobs of overused queues instead."""
@@ -149,6 +149,14 @@ class Allocate:
                 statement.rollback()
             work[gang] = self._begin(ssn, gang)
         return is_whole and bool(work[gang])
+
+    def _could_start(self, job: Job) -> bool:
+        """Return whether a job could be placed now, or once terminating pods are gone. This is a dry run."""
+        ssn, statement = self._ssn, None
+        with ssn.guard(job, self.name):
+            if (tasks := self._begin(ssn, job)) and (statement := self._run(job, tasks)) is not None:
+                statement.rollback()
+        return statement is not None
 
     def _begin(self, ssn: Session, job: Job) -> Work:
         """Clear a job's old reasons for waiting, and return the tasks to place.

@@ -17,6 +17,7 @@ that wait for it are voted on in job order, until the admitted ones have used up
 are not examined, so a session's cost does not grow with the backlog.
 """
 
+from functools import partial
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.actions._rotation import QueueRotation
@@ -46,7 +47,8 @@ class Enqueue:
         self._prospects = EvictionProspects(ssn, self._obtainable, self._entitlements)
         self._entitlements.check(ssn, self._prospects.may_reclaim)
         candidates = ssn.blocked_jobs.retry_candidates(self.name)
-        turns = QueueRotation(ssn, [job for job in candidates.untried if job.pending_phase], candidates)
+        untried = [job for job in candidates.untried if job.pending_phase]
+        turns = QueueRotation(ssn, partial(self._could_admit, ssn), untried, candidates)
         while (queue := turns.next_queue()) is not None:
             while (job := turns.next_job(queue)) is not None:
                 if job.pending_phase:
@@ -58,10 +60,14 @@ class Enqueue:
                     turns.again(queue)
                     break
 
+    def _could_admit(self, ssn: Session, job: Job) -> bool:
+        with ssn.guard(job, self.name):
+            return _is_admissible(ssn, job)
+        return False
+
     def _decide(self, ssn: Session, job: Job) -> None:
         job.refusal = None
-        is_exempt = job.min_resources is None or (job.derived is not None and not job.derived.needs_admission)
-        if job.partially_bound or job.keeps_place or is_exempt or ssn.job_enqueueable(job):
+        if _is_admissible(ssn, job):
             ssn.admit(job)
             self._prospects.admitted(job)
         elif self._could_get_room(ssn, job) and ssn.job_enqueueable.despite_shortage(job):
@@ -81,3 +87,9 @@ class Enqueue:
             or self._prospects.could_make_room(job)
             or could_get_nodes(ssn, job)
         )
+
+
+def _is_admissible(ssn: Session, job: Job) -> bool:
+    """Return whether a job needs no vote, or the plugins admit it without counting on evictions or new nodes."""
+    is_exempt = job.min_resources is None or (job.derived is not None and not job.derived.needs_admission)
+    return job.partially_bound or job.keeps_place or is_exempt or ssn.job_enqueueable(job)

@@ -5,7 +5,7 @@ import pytest
 from tests.system.week.clock import HOUR, MINUTE
 from tests.system.week.company.configurations import CONFIGURATIONS
 from tests.system.week.company.scenario import gpus
-from tests.system.week.faults.marks import faulty, require
+from tests.system.week.faults.marks import require
 
 pytestmark = pytest.mark.slow
 
@@ -64,19 +64,32 @@ def test_nor_for_a_gang_that_comes_together_with_the_owners(company_of):
     assert len(cluster.evicted) == 2, f"evicted: {[job.name for job in cluster.evicted]}"
 
 
-@pytest.mark.parametrize(
-    "deserved",
-    [8, faulty(4, reason="the small job goes first because it is within the share, and preempt undoes that")],
-)
-def test_no_job_starts_only_to_be_preempted_by_one_that_was_already_waiting(company_of, deserved):
+@pytest.mark.parametrize("deserved", [8, 4])
+@pytest.mark.parametrize("kind", ["Job", "vcjob"])
+def test_no_job_starts_only_to_be_preempted_by_one_that_was_already_waiting(company_of, deserved, kind):
     cluster = company_of(3, b=16)
     cluster.add_queue("a", gpus(h100=deserved), capability={"": 8})
     cluster.submit("other", "b", gpus=8)
     first = cluster.submit("first", "a", gpus=8, work_s=5 * MINUTE)
     cluster.run(MINUTE)
-    large, small = cluster.submit("large", "a", gpus=8), cluster.submit("small", "a", gpus=2, priority="low")
+    submit = cluster.submit if kind == "Job" else cluster.submit_vcjob
+    large, small = submit("large", "a", gpus=8), submit("small", "a", gpus=2, priority="low")
 
     cluster.run(10 * MINUTE)
 
     require(first.state == "Complete" and (large.starts or small.starts), "a waiting job has followed the first one")
     assert cluster.evicted == []
+
+
+def test_a_job_within_the_share_goes_before_borrowers_if_the_more_important_one_cannot_start(company_of):
+    cluster = company_of(1, a=4, b=4)
+    first = cluster.submit("first", "b", gpus=8, work_s=5 * MINUTE)
+    cluster.run(MINUTE)
+    cluster.submit("borrower", "b", gpus=8)
+    cluster.submit("large", "a", size=2, gpus=8)
+    small = cluster.submit("small", "a", gpus=2, priority="low")
+
+    cluster.run(10 * MINUTE)
+
+    assert small.is_running
+    assert set(cluster.evicted) <= {first}

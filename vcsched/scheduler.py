@@ -164,7 +164,6 @@ class Scheduler:
         self.cache.successors.are_awaited = not configuration.compatibility.loss_starts_anew
         self.cache.successors.follows_gangs = self.cache.successors.are_awaited and "gang" in names
         self.cache.groups.history.is_kept = not configuration.compatibility.forgets_succeeded
-        self.cache.binder.held_binds.are_checked = not configuration.compatibility.held_binds_stand
         self.cache.configure(configuration)
         self.cache.placeholders.configure(max([plugin.stage_hold_s for _, plugin in plugins], default=0.0))
         self.cache.forms.failed = self._key_failed

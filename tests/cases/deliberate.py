@@ -34,7 +34,6 @@ DECIDING = (
     "volcanoTopology",
     "queueFaultBlocksAll",
     "backfillClosedQueues",
-    "statelessQueueClosed",
     "reserveAllReplicas",
     "gangVictimScope",
     "pdbStrict",
@@ -59,7 +58,6 @@ DECIDING = (
     "quotaAsWritten",
     "forgetsFailures",
     "forgetsSucceeded",
-    "heldBindsStand",
     "sharesAreLimits",
     "reclaimsByAnyResource",
 )

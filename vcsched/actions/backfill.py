@@ -47,7 +47,7 @@ class Backfill:
                     task.attempt = None
             if queue is None or not may_be_placed(ssn, job):
                 continue
-            if not ssn.compat.backfill_closed_queues and not queue.is_open(ssn.compat.stateless_queue_closed):
+            if not ssn.compat.backfill_closed_queues and not queue.is_open():
                 continue
             tasks = [t for t in job.pending.values() if t.best_effort and not t.gated]
             if not tasks:

@@ -23,7 +23,7 @@ def could_get_nodes(ssn: Session, job: Job) -> bool:
     within all capabilities. If it would exceed one, it is registered for a retry when enough of that capability is
     unused.
     """
-    if not ssn.part(Autoscaler).is_on or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
+    if not ssn.part(Autoscaler).is_on or job.queue is None or not job.queue.is_open():
         return False
     if job.refusal is not None and job.refusal.stage not in OF_RESOURCES:
         return False

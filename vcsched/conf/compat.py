@@ -120,12 +120,6 @@ class Compatibility:
         "A queue that lacks its parent, is part of a cycle, or has both jobs and child queues blocks only its own "
         "jobs. With `true`, it blocks the jobs of all queues.",
     )
-    stateless_queue_closed: bool = _switch(
-        "statelessQueueClosed",
-        False,
-        True,
-        "A queue without a state counts as open. With `true`, it counts as closed.",
-    )
     backfill_closed_queues: bool = _switch(
         "backfillClosedQueues",
         False,
@@ -355,14 +349,6 @@ class Compatibility:
         True,
         "Succeeded pods count towards their gang's minimum even after they are deleted, until a new run begins. With "
         "`true`, they count only while they exist, so the last pods of a Job can wait forever.",
-    )
-    held_binds_stand: bool = _switch(
-        "heldBindsStand",
-        False,
-        True,
-        "A bind that waits for volumes nominates its node, and is abandoned if the node no longer accepts the pod. "
-        "After a timeout the job pauses. With `true`, the pod is bound there regardless, and takes the node again "
-        "right after a timeout.",
     )
     extender_blocks: bool = _switch(
         "extenderBlocks",

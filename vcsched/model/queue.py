@@ -63,13 +63,9 @@ class Queue:
     def weight(self) -> int:
         return self.obj.spec.weight
 
-    def is_open(self, stateless_is_closed: bool) -> bool:
-        """Return whether the queue admits jobs.
-
-        A queue without `status.state` counts as open. With `stateless_is_closed` it counts as closed, as in Volcano.
-        A queue with an unreadable limit is never open.
-        """
-        return not self.unreadable and (self._state == OPEN or (not self._state and not stateless_is_closed))
+    def is_open(self) -> bool:
+        """Return whether the queue admits jobs. One without `status.state` does, but none with an unreadable limit."""
+        return self._state in (OPEN, "") and not self.unreadable
 
     @override
     def __repr__(self) -> str:

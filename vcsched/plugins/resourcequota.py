@@ -182,7 +182,7 @@ class QuotaAdmission(Plugin):
         if key not in self._first:
             line, self._first[key] = job_queue(ssn), None
             for job in self._refused.values():
-                is_open = job.queue is not None and job.queue.is_open(ssn.compat.stateless_queue_closed)
+                is_open = job.queue is not None and job.queue.is_open()
                 if job.namespace == namespace and job.pending_phase and is_open and self._has_waited(job):
                     line.push(job)
             jobs = [job for job in ssn.jobs.values() if job.namespace == namespace] if line else []

@@ -203,7 +203,7 @@ def _obstacles(queues: Mapping[str, Queue], has_tree: bool) -> dict[str, str]:
     for name, queue in queues.items():
         if queue.fault:
             found[name] = f"is not ready: {queue.fault}"
-        elif not queue.is_open(False):
+        elif not queue.is_open():
             found[name] = "is not open"
         else:
             found[name] = "is not a leaf queue" if name in parents else ""

@@ -12,7 +12,6 @@ from vcsched.reporting.missing_pods import incomplete
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.conf.compat import Compatibility
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
 
@@ -40,9 +39,9 @@ def obstacle_of_objects(cache: SchedulerCache, job: Job) -> Why | None:
     return messages.QUEUE_MISSING(queue=job.queue_name) if job.queue is None else None
 
 
-def gated_or_closed(cache: SchedulerCache, compat: Compatibility, job: Job, queue: Queue) -> Why | None:
+def gated_or_closed(cache: SchedulerCache, job: Job, queue: Queue) -> Why | None:
     """Return a reason if a job's pods are gated or invalid, or its queue is not open; otherwise None."""
-    is_closed = None if queue.is_open(compat.stateless_queue_closed) else closed(queue)
+    is_closed = None if queue.is_open() else closed(queue)
     if not job.gated_count:
         return is_closed
     if cache.options.gate_removals and waits_at_gate(job):

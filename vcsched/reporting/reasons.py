@@ -104,7 +104,7 @@ class Diagnoser:
             return why
         if job.is_ready() and not job.pending:
             return None
-        if why := preconditions.gated_or_closed(cache, self._compat, job, queue) or progress.nominated(cache, job):
+        if why := preconditions.gated_or_closed(cache, job, queue) or progress.nominated(cache, job):
             return why
         if refusal is not None and refusal.stage not in codes.OF_RESOURCES:
             return refusal

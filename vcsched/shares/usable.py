@@ -71,7 +71,6 @@ class Usable:
     def __init__(self, cluster_state: ClusterState, configuration: Configuration) -> None:
         self._cluster_state = cluster_state
         self._is_on = not configuration.compatibility.shares_count_all
-        self._stateless_is_closed = configuration.compatibility.stateless_queue_closed
         self._filters = filters_of(configuration)
         self._configuration = configuration
         self._groups: dict[int, Groups] = {}  # by queue row; empty without the nodegroup plugin
@@ -294,7 +293,7 @@ class Usable:
         queue, state = job.queue, self._cluster_state
         if queue is None or job.denial or job.fault or job.is_over_protected_share:
             return True
-        if not queue.is_open(self._stateless_is_closed):
+        if not queue.is_open():
             return True
         if not self._limits.over(job):
             return False

@@ -9,9 +9,9 @@ from vcsched.resources.numa.nodes import NumaNodes
 CASE, NUMA = "node-leaves-while-a-volume-is-made", "numa-report-without-pods"
 
 
-def waiting_for_its_volume(**options):
+def waiting_for_its_volume():
     """The case once its claim has a selected node, and the name of that node."""
-    world = load(CASE, **options)
+    world = load(CASE)
     effect = world._effect
 
     def select(write):
@@ -65,16 +65,6 @@ def test_a_held_bind_is_given_up_when_its_node_no_longer_takes_the_pod(spec):
     world.play(2)
 
     assert set(world.binds().values()) == {"n-0", "n-1"} - {node}
-
-
-def test_with_the_switch_the_bind_stands():
-    world, node = waiting_for_its_volume(compatibility="heldBindsStand: true")
-    world.take("Node", node)
-
-    provision(world)
-    world.play()
-
-    assert world.binds() == {"default/g-0": node}
 
 
 def test_a_provisioner_that_never_answers_holds_nodes_for_one_timeout():

@@ -88,16 +88,6 @@ def test_only_an_open_queue_takes_work_and_one_without_a_state_counts_as_open(st
         assert said(ssn.allocatable, queue, task) == f"queue q is {state}; open it"
 
 
-def test_in_the_references_way_a_queue_without_a_state_is_closed() -> None:
-    world = world_with("proportion", compatibility="{statelessQueueClosed: true}")
-    world.nodes(1, cpu=4)
-    world.queue("q", state=None)
-    world.gang("job", queue="q", cpu=1)
-    ssn = world.open()
-
-    assert not ssn.job_enqueueable(world.job("job"))
-
-
 def test_the_queue_of_higher_priority_goes_first_then_the_one_with_the_smaller_share() -> None:
     world = world_with("proportion")
     world.nodes(2, cpu=2, memory="4Gi")

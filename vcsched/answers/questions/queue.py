@@ -43,7 +43,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
     return AboutQueue(
         queue=name,
         exists=found is not None,
-        is_open=found is not None and found.is_open(scheduler.compat.stateless_queue_closed),
+        is_open=found is not None and found.is_open(),
         state=found.obj.status.state if found is not None else "",
         jobs=count_live(cache, jobs.values()),
         waiting=listed(cache, scheduler, waiting_of(cache, jobs.values()), SHOWN, args.get("hidden", ())),

@@ -30,7 +30,7 @@ def never(scheduler: Scheduler, job: Job) -> str:
         return job.denial
     if job.denial or job.queue is None:
         return job.denial or f"queue {job.queue_name} does not exist"
-    if not job.queue.is_open(scheduler.compat.stateless_queue_closed):
+    if not job.queue.is_open():
         return closed(job.queue).sentence
     if fault := scheduler.cache.cluster_state.limits.tree().fault_of(job.queue):
         return fault

@@ -209,7 +209,7 @@ class Binder:
         self._tell(
             task, messages.PRE_BIND_FAILED(pod=task.key, subject=what, node=node, error=why), text, is_first=True
         )
-        if job is not None and failure.is_stalled is not None and self.held_binds.are_checked:
+        if job is not None and failure.is_stalled is not None:
             self.stalled.add(job, task, failure.is_stalled, self._steady(), self.held_binds.timeout_s)
 
     def _tell(self, task: Task, why: Why, text: str, *, is_first: bool) -> None:

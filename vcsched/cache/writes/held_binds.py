@@ -45,8 +45,8 @@ class HeldBinds:
 
     - `failed(task, failure)`: the callback that cancels a bind. `failure` is None if only other pods of the gang
       failed.
-    - `are_checked`: if set, each waiting pod is nominated to its node. The bind is cancelled if the node stops being
-      suitable.
+
+    Each waiting pod is nominated to its node. The bind is cancelled if the node stops being suitable.
     """
 
     def __init__(
@@ -63,7 +63,6 @@ class HeldBinds:
         self._cluster_state = cluster_state
         self._status_writer = status_writer
         self._nodes_version = -1
-        self.are_checked = True
         self._steady = steady
         self._failed = failed
         self._held: dict[str, dict[str, HeldBind]] = {}  # by key of the job and uid of the pod
@@ -197,7 +196,7 @@ class HeldBinds:
     def _advance(self, gang: list[HeldBind], overdue: float) -> None:
         ready, waiting, is_slow = [], [], False
         for held in gang:
-            state = (self._node_change(held) if self.are_checked else "") or DONE
+            state = self._node_change(held) or DONE
             awaited = self.steps[0]
             for step in self.steps:
                 found = step.state(held.task, held.node) if state in (DONE, WRITING, NOT_YET) else DONE
@@ -222,7 +221,7 @@ class HeldBinds:
                 self.forget(held.task)
                 self.times.append((self._steady() - held.since, held.task.created))
                 self._send(held.task, held.node, held.message)
-        still_held = self._held.get(gang[0].task.job_key, {}) if self.are_checked and is_slow else {}
+        still_held = self._held.get(gang[0].task.job_key, {}) if is_slow else {}
         for held in still_held.values():
             if not held.is_nominated:
                 held.is_nominated = True

@@ -91,7 +91,6 @@ class Capacity(Plugin):
     @override
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
-        self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._column = ssn.space.index
         self._update_limits(ssn)
         self._guarantees.begin(self, ssn)
@@ -226,14 +225,11 @@ class Capacity(Plugin):
         """Return why no job of a queue can be scheduled, or "" if its jobs can."""
         return self._global_fault or self._tree.fault_of(queue)
 
-    def _is_open(self, queue: Queue) -> bool:
-        return queue.is_open(self._stateless_is_closed)
-
     # ------------------------------------------------------------------ limits of placement
 
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue is open, and the task fits its limits and leaves others' guarantees free."""
-        if not self._is_open(queue) or not self.is_within_limit(queue, task):
+        if not queue.is_open() or not self.is_within_limit(queue, task):
             return False
         return not self._guarantees.columns or not self._guarantees.short(queue, task)
 
@@ -256,7 +252,7 @@ class Capacity(Plugin):
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue and its ancestors could hold the task on a cluster of any size."""
         way, held, capability = self._amounts.ways.get(queue.name), self._amounts.held, self._limits.capability
-        if way is None or not self._is_open(queue):
+        if way is None or not queue.is_open():
             return False
         if task.devices is not None and self._devices.excess(self._ssn, self._amounts, queue, task) is not None:
             return False
@@ -290,7 +286,7 @@ class Capacity(Plugin):
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
         if fault := self._fault(queue):
             return Why(codes.QUEUE_FAULT, fault)
-        if not self._is_open(queue):
+        if not queue.is_open():
             return closed(queue)
         if task.job is None:
             return ""
@@ -304,7 +300,7 @@ class Capacity(Plugin):
         """Return a retry hint for a task that its queue has refused, or None to retry the task after any change."""
         if task.devices is not None and self._devices.excess(self._ssn, self._amounts, queue, task) is not None:
             return None
-        if not self._is_open(queue) or queue.name not in self._amounts.ways:
+        if not queue.is_open() or queue.name not in self._amounts.ways:
             return self._hints.of_queue()
         return self._hints.of_task(queue, task) or self._guarantees.hint(queue, task) or self._hints.of_queue()
 
@@ -334,7 +330,7 @@ class Capacity(Plugin):
         return any(other.jobs and self._reclaim.could_spare(other, least) for other in others)
 
     def _is_entitled(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        if not self._is_open(queue) or queue.name not in self._amounts.ways:
+        if not queue.is_open() or queue.name not in self._amounts.ways:
             return False
         amounts, row = self._amounts, queue.row
         if any(amounts.held[c][row] + amount > amounts.most[c][row] for c, amount in wanted.items()):
@@ -343,7 +339,7 @@ class Capacity(Plugin):
 
     def wants(self, queue: Queue) -> bool:
         """Return whether the queue may reclaim for any task at all."""
-        if not self._is_open(queue) or queue.name not in self._amounts.ways:
+        if not queue.is_open() or queue.name not in self._amounts.ways:
             return False
         return any(self._amounts.lacks_some(row) for row in self._deserving(queue))
 
@@ -356,7 +352,7 @@ class Capacity(Plugin):
 
         That is so if the queue is open, and is within its limit and its deserved amount.
         """
-        if not self._is_open(home) or home.name not in self._amounts.ways:
+        if not home.is_open() or home.name not in self._amounts.ways:
             return False
         amounts, row = self._amounts, home.row
         wanted = total_of([victim.as_pending()])
@@ -375,7 +371,7 @@ class Capacity(Plugin):
             self._ssn.refusals.of_job(job, codes.QUEUE_FAULT, fault)
             self._ssn.retry_on_hint(job, self._hints.of_queue())
             return REJECT
-        if not self._is_open(queue):
+        if not queue.is_open():
             self._ssn.refusals.record(job, closed(queue))
             self._ssn.retry_on_hint(job, self._hints.of_queue())
             return REJECT

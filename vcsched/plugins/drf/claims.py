@@ -39,13 +39,12 @@ class Claims(Ledger):
         held, due = ssn.queue_table.cells.charged, [cells(column) for column in parts.due]
         least = [tolerance(name) for name in ssn.space.names]
         self._terms: list[tuple[memoryview[float], memoryview[float], float]] = list(zip(held, due, least, strict=True))
-        stateless_is_closed = ssn.compat.stateless_queue_closed
         self._surplus = Surplus(
             held,
             self._terms,
             due,
             (),
-            lambda queue: queue.is_open(stateless_is_closed),
+            lambda queue: queue.is_open(),
             asked_for=True,
             rivals=ContestedTypes(ssn),
             contested=parts.contested,

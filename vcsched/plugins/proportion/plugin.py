@@ -97,7 +97,6 @@ class Proportion(Plugin):
         self._ssn, self._with_all_pods = ssn, None
         self._usable, self._types = ssn.usable, ssn.type_columns
         self._divided = ssn.cluster.divided_charges
-        self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         self._divide(ssn)
         self._guarantees.begin(self, ssn)
@@ -130,7 +129,7 @@ class Proportion(Plugin):
             terms,
             self._lasting[0],
             most,
-            self._is_open,
+            lambda queue: queue.is_open(),
             asked_for=protects,
             rivals=rivals,
             contested=self._contested,
@@ -373,7 +372,7 @@ class Proportion(Plugin):
 
     def wants(self, queue: Queue) -> bool:
         """Return whether the queue might reclaim for some pod: it is open, and has not reached its share."""
-        return self._is_open(queue) and (self._ssn.compat.shares_are_limits or not self.is_overused(queue))
+        return queue.is_open() and (self._ssn.compat.shares_are_limits or not self.is_overused(queue))
 
     def overuse_hint(self, queue: Queue) -> RetryHint:
         return RetryHint(lambda: float(not self.is_overused(queue)), 1.0, ("overused", queue.row))
@@ -392,7 +391,7 @@ class Proportion(Plugin):
         - Pods were evicted for the task. Shares follow requests, so the evictions themselves may have shrunk the share
           of the task's queue.
         """
-        if not self._is_open(queue) or (self._guarantees.columns and self._guarantees.short(queue, task)):
+        if not queue.is_open() or (self._guarantees.columns and self._guarantees.short(queue, task)):
             return False
         if self._covers(self._bounds[_is_partially_bound(task)], queue, task) or self._is_exchange(queue, task):
             return True
@@ -423,12 +422,12 @@ class Proportion(Plugin):
 
         The limit may be lower by then, because pods that other queues are recreating will be back.
         """
-        bound = self._lasting_bound if self._is_open(queue) else self._lasting[1]
+        bound = self._lasting_bound if queue.is_open() else self._lasting[1]
         return self._covers(bound, queue, task) or self._is_exchange(queue, task)
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue is open and could hold the task on a cluster of any size."""
-        return self._is_open(queue) and not self._ssn.limits.exceeded(queue.name, total_of([task.request]))
+        return queue.is_open() and not self._ssn.limits.exceeded(queue.name, total_of([task.request]))
 
     def _covers(self, allowance: Cells, queue: Queue, task: Task) -> bool:
         row, charged = queue.row, self._charged
@@ -443,7 +442,7 @@ class Proportion(Plugin):
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """Return a retry hint for a task that its queue has refused, or None to retry the task after any change."""
-        if self._is_open(queue):
+        if queue.is_open():
             for column, amount in task.request.items:
                 place = _is_partially_bound(task), queue.row, column
                 if amount > 0 and column != PODS and self._left(*place) < amount:
@@ -458,7 +457,7 @@ class Proportion(Plugin):
         return self._bounds[is_partially_bound][column][row] - self._charged[column][row]
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
-        if not self._is_open(queue):
+        if not queue.is_open():
             return closed(queue)
         if task.job is None:
             return ""
@@ -507,7 +506,7 @@ class Proportion(Plugin):
         """Vote to admit a job if its minimum fits its queue's limit, on top of the running and the admitted jobs."""
         queue = job.queue
         assert queue is not None, "only attached jobs are asked about"
-        if not self._is_open(queue):
+        if not queue.is_open():
             self._ssn.refusals.record(job, closed(queue))
             self._ssn.retry_on_hint(job, STANDS)
             return REJECT
@@ -554,9 +553,6 @@ class Proportion(Plugin):
     def _most(self, row: int, name: str) -> float:
         column = self._column.get(name)
         return 0.0 if column is None else float(self.limit[column, row])
-
-    def _is_open(self, queue: Queue) -> bool:
-        return queue.is_open(self._stateless_is_closed)
 
 
 def _weights(ssn: Session) -> FloatArray:

@@ -329,7 +329,7 @@ def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
     job now.
     """
     minimum = minimum_of(job)
-    if not queue.is_open(ssn.compat.stateless_queue_closed) or any(name not in ssn.space.index for name in minimum):
+    if not queue.is_open() or any(name not in ssn.space.index for name in minimum):
         return False
     return ssn.limits.could_ever_hold(job, by_column(ssn.space, minimum)) and ssn.job_enqueueable.within_limits(job)
 

@@ -54,7 +54,7 @@ class EvictionProspects:
             return False
         if job.refusal is not None and job.refusal.stage == codes.QUEUE_FAULT:
             return False
-        if not queue.is_open(ssn.compat.stateless_queue_closed) or _never_preempts(job):
+        if not queue.is_open() or _never_preempts(job):
             return False
         minimum = ssn.admission_minimum(job)
         if not all(name in ssn.space.index for name in minimum):

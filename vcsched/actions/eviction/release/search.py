@@ -149,7 +149,7 @@ class ReleaseSearch:
 
     def _may_be_admitted(self, job: Job) -> bool:
         ssn = self._ssn
-        if job.denial or job.fault or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
+        if job.denial or job.fault or job.queue is None or not job.queue.is_open():
             return False
         return not ssn.diagnoser.over_capabilities(job) and ssn.job_enqueueable.despite_shortage(job)
 

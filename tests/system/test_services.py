@@ -258,7 +258,7 @@ APART = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "podA
     ],
 )
 def test_a_stated_spread_counts_for_more_than_packing(spec):
-    world = cluster(4, orderScaleDown=True)
+    world = cluster(4)
     world.create(*(earlier := pods("whole", 1, gpus=8)))
     world.delete(earlier[0])
 
@@ -295,7 +295,7 @@ def test_a_scale_down_is_told_to_empty_the_last_node_first(is_on, kind, stated, 
 
 
 def test_the_order_of_a_scale_down_holds_when_older_nodes_are_removed():
-    world = cluster(0, orderScaleDown=True)
+    world = cluster(0)
     for name, gpus in ("old-0", 0), ("old-1", 0), ("old-2", 0), ("first", 8), ("second", 8):
         world.now += 600
         world.node(name, cpu=8, resources={GPU: gpus})

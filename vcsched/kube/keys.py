@@ -179,7 +179,7 @@ KEEP_BROKEN_GANG = "vcsched.io/keep-broken-gang"
 released also if they are Ready."""
 APPLICATION = "app.kubernetes.io/name"  # label that is `vcsched` on the pods of an installation
 DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
-"""Pod annotation: Set at the bind of a Deployment's GPU pod with `fragmentation.orderScaleDown`, unless the pod has
+"""Pod annotation: Set at the bind of a Deployment's GPU pod by the plugin `fragmentation`, unless the pod has
 it."""
 COMPONENT = "app.kubernetes.io/component"
 WORK_KIND = "vcsched.io/work-kind"

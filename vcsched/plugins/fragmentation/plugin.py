@@ -49,7 +49,7 @@ class Fragmentation(Plugin):
         devices = args.str("fragmentation.resources", DEVICES, about="The devices to keep usable, with commas.")
         self.devices = [name.strip() for name in devices.split(",")]
         about = "Give the replicas of Deployments a deletion cost, so that a scale-down leaves the rest packed."
-        self._orders_scale_down = args.bool("fragmentation.orderScaleDown", False, about=about)
+        self._orders_scale_down = args.bool("fragmentation.orderScaleDown", True, about=about)
         self._mixes: dict[str, Mix] = {}
         self._values: dict[str, Values] = {}
 

@@ -18,6 +18,6 @@ tiers:
   - {name: capacity, enableHierarchy: true}
   - name: nodeorder
   - name: binpack
-  - {name: fragmentation, arguments: {fragmentation.orderScaleDown: true}}
+  - name: fragmentation
 """
 CONFIGURATIONS = {"plain": _PLAIN, "gang": _PLAIN.replace("reclaim, preempt,", "gangreclaim, gangpreempt,")}

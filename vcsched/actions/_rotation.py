@@ -122,8 +122,9 @@ class QueueRotation:
                 if not (self._postpones and (self._borrows or job.priority < self._preemptors.get(queue, -inf))):
                     return job
                 self._postponed.setdefault(queue, []).append(job)
-                if queue not in self._preemptors and _may_preempt(self._ssn, job) and self._could_go(job):
-                    self._preemptors[queue] = job.priority
+                with self._ssn.isolate(job):
+                    if queue not in self._preemptors and _may_preempt(self._ssn, job) and self._could_go(job):
+                        self._preemptors[queue] = job.priority
         return None
 
     def again(self, queue: Queue, job: Job | None = None) -> None:

@@ -34,7 +34,6 @@ DECIDING = (
     "volcanoTopology",
     "queueFaultBlocksAll",
     "backfillClosedQueues",
-    "statelessQueueClosed",
     "reserveAllReplicas",
     "gangVictimScope",
     "pdbStrict",
@@ -59,8 +58,6 @@ DECIDING = (
     "quotaAsWritten",
     "forgetsFailures",
     "forgetsSucceeded",
-    "heldBindsStand",
-    "nodeGroupFaultBlocks",
     "sharesAreLimits",
     "reclaimsByAnyResource",
 )

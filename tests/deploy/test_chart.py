@@ -420,7 +420,7 @@ def test_a_grant_writes_the_status_of_a_vcjob_only_under_its_policy(has_policies
     ("switches", "is_checked"),
     [
         ("ignoresAllowedNamespaces: true", False),
-        ("profile: reference", False),
+        ("profile: reference", True),
         ("profile: reference, ignoresAllowedNamespaces: false", True),
     ],
 )

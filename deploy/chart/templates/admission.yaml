@@ -4,7 +4,7 @@
 {{- $labels := include "vcsched.labels" (dict "root" . "component" "admission") | fromYaml }}
 {{- $conf := include "vcsched.schedulerConf" . | fromYaml }}
 {{- $switches := $conf.compatibility | default dict }}
-{{- $ignoresLists := dig "ignoresAllowedNamespaces" (eq (toString $switches.profile) "reference") $switches }}
+{{- $ignoresLists := dig "ignoresAllowedNamespaces" false $switches }}
 {{- $files := (.Files.Get "files/admission/kustomization.yaml" | fromYaml).resources }}
 {{- $files = without $files "teams" "users" }}{{/* these have templates of their own */}}
 {{- range $file := $files }}

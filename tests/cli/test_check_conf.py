@@ -55,7 +55,8 @@ def test_a_good_file_is_called_good(plugins: Path) -> None:
     assert result.exit_code == 0
 
 
-def test_the_safeguards_that_teams_would_lack_are_named_and_are_no_error() -> None:
+def test_the_safeguards_that_teams_would_lack_are_named_and_are_no_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.undo()  # all actions exist
     own, of_chart = (
         click.testing.CliRunner().invoke(check_conf, ["-"], input=text)
         for text in (conf("name: gang", actions="allocate, reclaim"), shipped.sharing_configuration())
@@ -99,7 +100,7 @@ def test_arguments_are_tried_on_the_plugins_themselves(plugins: Path) -> None:
         "plugin gang: argument gang.weight is -1, not 0 or more; the default 1 is used",
         'plugin gang: argument "gang.wieght" is not one it reads (did you mean gang.weight?)',
     ]
-    assert [line.split()[0] for line in result.output.splitlines()] == [
+    assert [line.split()[0] for line in result.stdout.splitlines()] == [
         "<stdin>:4:33",
         "<stdin>:5:30",
         "<stdin>:5:47",

@@ -30,6 +30,7 @@ def test_without_flags_everything_has_the_reference_s_default() -> None:
         "schedule_period": 1.0,
         "schedule_at_once": False,
         "gangs_from": (),
+        "team_namespaces": (),
         "force_delete": "annotated",
         "node_autoscaling": "auto",
         "node_wait": 900.0,

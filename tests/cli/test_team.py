@@ -100,7 +100,9 @@ def test_it_says_that_reclaim_is_off(run):
     assert "custom.scheduler_reclaim_enable=true" in run("team add text --dry-run").stderr
 
 
-@pytest.mark.parametrize("words", ["Vision", "a.b", "a --queue root", "a --queue A/b", "a --group ''", "a --weight 0"])
+@pytest.mark.parametrize(
+    "words", ["Vision", "a.b", "a --queue root", "a --queue A/b", "a --group ''", "a --weight 0", "a --user b,c"]
+)
 def test_bad_input_is_refused(run, words):
     assert run(f"team add {words}").exit_code == 2
 
@@ -129,3 +131,17 @@ def test_a_namespace_with_pods_gets_no_pod_security_level_unasked(run):
     done = run("team add lab --force")
 
     assert (done.exit_code, "--pod-security" in done.stderr, "lab" in teams(run)) == (1, True, False)
+
+
+def test_no_team_is_made_below_a_parent_that_excludes_it(run):
+    run("queue create narrow --allowed-namespaces default")
+
+    done = run("team add child --group g --parent narrow")
+
+    assert (done.exit_code, "Queue narrow" in done.stderr, "child" in teams(run)) == (1, True, False)
+
+
+def test_the_queue_of_an_idle_team_is_deleted_only_after_the_team(run):
+    lines = "team add idle", "queue delete idle", "team remove idle", "queue delete idle"
+
+    assert [run(line).exit_code for line in lines] == [0, 1, 0, 0]

@@ -45,7 +45,7 @@ def check_conf(file: Path, output: str, plugins_dir: str) -> None:
     \b
     Example:
       vcsched check-conf /etc/volcano/scheduler.conf
-      kubectl get configmap -n volcano-system volcano-scheduler-configmap -o yaml | vcsched check-conf -
+      kubectl get configmap -n volcano-system vcsched-scheduler-configmap -o yaml | vcsched check-conf -
     """
     registry, name = Registry(plugins_dir), name_of(str(file))
     try:

@@ -29,6 +29,6 @@ def missing_for_sharing(conf: Configuration) -> Iterator[str]:
         if name not in entries:
             yield f"add the plugin {name}, or {consequence}"
     if "fairshare" not in entries or entries["fairshare"].arguments.get("fairshare.tenants", "") != "users":
-        yield "add the plugin fairshare with fairshare.tenants: users, or one user's jobs can hold up all colleagues"
+        yield "add the plugin fairshare before drf, with fairshare.tenants: users, or one user can hold up all others"
     if conf.compatibility.ignores_allowed_namespaces:
         yield "turn off the switch ignoresAllowedNamespaces, or every team can use every queue"

@@ -64,6 +64,7 @@ class Installed(Site):
 
     def helm(self, *arguments):
         command = [program("helm"), *arguments, "vcsched", CHART, "-n", SYSTEM, "--no-hooks"]
+        command.append("--set=custom.history_storage_class=disks")
         subprocess.run([*command, f"--kubeconfig={self.plane.admin}"], env={"HOME": str(self.plane.folder)}, check=True)
 
     def pod(self, component):

@@ -192,16 +192,16 @@ def test_the_webhook_of_a_default_install_tells_its_callers_nothing_about_queues
             assert b"guessed" not in connection.getresponse().read()
 
 
-@pytest.mark.parametrize("value", ["pod_routing_enable", "webhook_enable"])
-def test_helm_waits_only_for_a_webhook_that_can_refuse_new_objects(tmp_path: Path, value: str) -> None:
-    upgrade, default = ("upgrade", "vcsched", CHART, "--reset-values"), {"vcsched-interruptions": {"Fail"}}
+def test_helm_waits_only_for_a_webhook_that_can_refuse_new_objects_in_any_namespace(tmp_path: Path) -> None:
+    upgrade = "upgrade", "vcsched", CHART, "--reset-values"
+    default = {"vcsched-interruptions": {"Fail"}, "vcsched-teams": {"Fail"}}
     with default_install(tmp_path, has_webhook=True) as site:
         site.start_controllers()
         assert "await-webhook" not in helm(site, *upgrade)
         assert failure_policies(site) == default
 
         for is_new in (True, False):
-            assert ("await-webhook" in helm(site, *upgrade, f"--set=custom.{value}=true")) == is_new
+            assert ("await-webhook" in helm(site, *upgrade, "--set=custom.webhook_enable=true")) == is_new
             assert failure_policies(site) == default | {"vcsched": {"Fail"}}
 
         helm(site, "rollback", "vcsched", "1")

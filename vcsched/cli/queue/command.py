@@ -202,10 +202,10 @@ def _covering_guarantee(spec: Obj, deserved: Obj) -> Obj:
 
 @queue.command()
 @click.argument("name", callback=_name)
-@click.option("--force", is_flag=True, help="Do not check for jobs. Pending ones then wait for a queue of this name.")
+@click.option("--force", is_flag=True, help="Do not check for teams and jobs. Jobs then wait for a queue of this name.")
 @asks
 def delete(name: str, force: bool, daemon: str, token: str, output: str) -> None:
-    """Delete a queue that has no jobs and no queues below it."""
+    """Delete a queue that has no jobs, no team and no queues below it."""
     if name in ("root", "default"):
         raise click.UsageError(f"the {name} queue cannot be deleted")
     with connected() as cluster:
@@ -213,6 +213,9 @@ def delete(name: str, force: bool, daemon: str, token: str, output: str) -> None
         for each in items(cluster.request("GET", QUEUE.path()), "items"):
             if at(each, "spec.parent") == name != (child := each["metadata"]["name"]):
                 raise click.ClickException(f"queue {name} is the parent of {child}; delete or move that first")
+        team = next((each for each, own in stranding.present_access(cluster).teams.items() if own == name), None)
+        if team and not force:
+            raise click.ClickException(f"queue {name} is that of team {team}; run `vcsched team remove {team}` first")
         if not force and ask(daemon, token, "/jobs", {"queue": name})["count"]:
             step = "close it and let them end, or give --force"
             raise click.ClickException(f"queue {name} has jobs, which `vcsched jobs -A -q {name}` lists; {step}")

@@ -74,5 +74,6 @@ def check(before: Access, after: Access, daemon: str, token: str, *, force: bool
     names = sorted(f"{row['namespace']}/{row['name']} in queue {row['queue']}" for row in lost)
     text = f"these jobs could start no further pod: {listed(names, _NAMED_JOBS)}"
     if lost and not force:
-        raise click.ClickException(printable(f"{text}; move them with `vcsched update`, or give --force"))
+        step = "let them end first, or give --force and then move those that have not started with `vcsched update -q`"
+        raise click.ClickException(printable(f"{text}; {step}"))
     warn([text] if lost else [])

@@ -21,6 +21,7 @@ from vcsched.kube import keys
 from vcsched.kube.merge_patch import merge_patch
 from vcsched.kube.objects import KINDS, Pod
 from vcsched.kube.workloads.outline import Obj, at, items
+from vcsched.model.queue_lists import exclusion
 
 _LABEL = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
 _NAMED_MEMBERS = 3
@@ -35,6 +36,8 @@ def _name(_: click.Context, __: click.Parameter, name: str) -> str:
 def _members(_: click.Context, __: click.Parameter, names: tuple[str, ...]) -> tuple[str, ...]:
     if any(not name or name != name.strip() for name in names):
         raise click.BadParameter("a name is empty, or has spaces around it")
+    if listed_name := next((name for name in names if "," in name and "=" not in name), None):  # LDAP's names have both
+        raise click.BadParameter(f"{listed_name!r} is a list; repeat the option for each name")
     return names
 
 
@@ -73,9 +76,11 @@ def add(name: str, dry_run: bool, force: bool, daemon: str, token: str, output: 
         wanted = _objects_of(cluster, name, **given)
         namespace, queue = wanted[:2]
         queue_name = queue.obj["metadata"]["name"]
+        access = stranding.present_access(cluster)
+        after = access.changed(merge_patch(queue.existing or {}, queue.obj), {name: queue_name})
+        if excluded := exclusion(name, queue_name, after.lists().get(queue_name, {}), queue_name):
+            raise click.ClickException(excluded)  # by the list of an ancestor
         if namespace.existing is not None or queue.existing is not None:
-            access = stranding.present_access(cluster)
-            after = access.changed(merge_patch(queue.existing or {}, queue.obj), {name: queue_name})
             stranding.check(access, after, daemon, token, force=force)
         # The Queue is the most likely to be refused, and the namespace's pods need it at once.
         results = [_write(cluster, each, dry_run=dry_run) for each in (queue, namespace, *wanted[2:])]
@@ -205,7 +210,7 @@ def remove(name: str, groups: tuple[str, ...], users: tuple[str, ...], dry_run: 
         if (found := teams_of(cluster).get(name)) is None:
             raise click.ClickException(f"there is no team {name}; `vcsched team list` lists those that exist")
         if leaving := objects.subjects(groups, users):
-            _remove_members(cluster, name, leaving, query)
+            _remove_members(cluster, found, leaving, query)
             click.echo(f"team/{name} changed{end}")
             return
         if found.has_grant:
@@ -217,11 +222,13 @@ def remove(name: str, groups: tuple[str, ...], users: tuple[str, ...], dry_run: 
     click.echo(f"team/{name} removed{end}; its namespace, its queue and their jobs stay")
 
 
-def _remove_members(cluster: Cluster, name: str, leaving: list[Obj], query: dict[str, str]) -> None:
+def _remove_members(cluster: Cluster, found: Team, leaving: list[Obj], query: dict[str, str]) -> None:
+    name = found.namespace["metadata"]["name"]
     binding = cluster.find(path := ROLE_BINDING.path(name, OWN_NAME))
     present = items(binding, "subjects")
     if absent := next((each for each in leaving if each not in present), None):
         who = f"{absent['kind'].lower()} {absent['name']!r}"
-        raise click.ClickException(f"`team add` has not added {who} to team {name}; see `vcsched team list -o wide`")
+        step = "edit the chart value user_access.grants" if found.has_grant else "see `vcsched team list -o wide`"
+        raise click.ClickException(f"`team add` has not added {who} to team {name}; {step}")
     patch = {"metadata": {"resourceVersion": binding["metadata"]["resourceVersion"]}}
     cluster.request("PATCH", path, patch | {"subjects": [each for each in present if each not in leaving]}, query)

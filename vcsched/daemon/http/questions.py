@@ -24,7 +24,6 @@ from vcsched.daemon.http.server import RETRY_AFTER, Asked, BusyError, Reply, Rou
 from vcsched.daemon.http.sight import See, Sight
 from vcsched.formats import ANSWER
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.keys import ROUTE
 from vcsched.kube.printable import printable
 from vcsched.kube.reviews import UNKNOWN_TOKEN
 from vcsched.kube.selector_text import parse_selector
@@ -223,7 +222,7 @@ def _hint(kind: str, asked: Asked) -> str:
         return f"; a {owner} has no pods of its own: name one of its jobs, which `vcsched jobs` lists"
     return (
         ", or it has no pods of this scheduler: it may be suspended, have ended or failed to start, "
-        f"or have another spec.schedulerName; a namespace with the label {ROUTE} also refuses pods with spec.nodeName"
+        "or have another spec.schedulerName; if its pods are refused, `kubectl describe` shows why"
     )
 
 

@@ -37,6 +37,7 @@ def test_install_upgrade_and_uninstall_and_then_replace_volcano(shell):
             shell.run(command.replace(" --wait", " --no-hooks"))
     shell.run("helm uninstall vcsched -n volcano-system")
     shell.play(TASKS / "share-a-cluster.md", "control plane")
+    shell.run("vcsched team remove vision && kubectl delete queue vision")  # other pages create it
     shell.run("helm uninstall vcsched -n volcano-system")
 
     # Helm and kustomize are alternatives, so each gets the cluster without the other's objects.
@@ -45,6 +46,7 @@ def test_install_upgrade_and_uninstall_and_then_replace_volcano(shell):
     for command in sorted(commands, key=lambda command: not command.startswith("helm")):
         shell.run(command.replace(" --wait", " --no-hooks"))  # without kubelets, no pod starts
     shell.run("kubectl delete --ignore-not-found -k deploy/controllers && kubectl delete -k deploy/admission")
+    shell.run("kubectl delete -k deploy/admission/teams/mutations")
 
     shell.run(ESTABLISHED)
     shown = [block.text for page in PAGES for block in blocks_of(page) if block.text.startswith("apiVersion")]

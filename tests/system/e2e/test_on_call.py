@@ -151,13 +151,13 @@ def test_a_bug_report_has_all_parts_and_no_secret(plane, api, tmp_path, monkeypa
     deployment = plane.request("GET", f"/apis/apps/v1/namespaces/{HOME}/deployments/vcsched-scheduler")
     template = deployment["spec"]["template"]
     template["spec"]["containers"][0]["env"] += secret["env"]
-    template["spec"]["containers"][0]["args"] += [f"--history-url=http://user:{SECRET}-5@history"]
+    template["spec"]["containers"][0]["args"] += [with_password := f"--history-url=http://user:{SECRET}-5@127.0.0.1:1"]
     (tmp_path / "kubelet.pem").write_text(SERVING.pem + SERVING.key_pem)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(tmp_path / "kubelet.pem")
     account = plane.service_account_kubeconfig(HOME, "vcsched-scheduler")
     with (
-        closing(Daemon(account, "--logging-format=json", configuration=CONF, is_forked=True)) as daemon,
+        closing(Daemon(account, "--logging-format=json", with_password, configuration=CONF, is_forked=True)) as daemon,
         serving(lambda *_: daemon.log.encode(), tls) as kubelet,
     ):
         status = {"addresses": [{"type": "InternalIP", "address": "127.0.0.1"}]}

@@ -145,7 +145,7 @@ def test_a_job_starts_once_its_namespace_is_allowed(run):
     wait(lambda: run("submit --name guest --image i -q private").exit_code == 0)
     wait(lambda: "Running" in run("jobs -q private").stdout)
 
-    assert allowed("set private --allowed-namespaces vision") == ["vision"]
+    assert allowed("set private --allowed-namespaces vision --force") == ["vision"]
     wait(lambda: "queue denied" in run("jobs -q private").stdout)
 
 

@@ -139,8 +139,8 @@ def test_a_new_or_lowered_end_is_announced_first(world, before):
 
 @pytest.mark.parametrize("warn", ["", "0", "soon", "100000d"])
 def test_without_a_warning_time_idleness_is_only_recorded(world, warn):
+    world.start()  # first, because a queue with an unreadable setting starts no job
     world.rule(warn, "1m")
-    world.start()
 
     world.minutes(40)
 

@@ -72,7 +72,7 @@ def events(world):
 @pytest.mark.parametrize(
     ("kind", "place", "ignored"),
     [
-        ("submitted", "workload", "queue minimum estimate min-runtime preemptable cooldown force work user sla"),
+        ("submitted", "workload", "queue minimum estimate min-runtime preemptable cooldown force work sla"),
         ("submitted", "group", "queue minimum preemptable cooldown force work"),
         ("submitted", "pods", "queue minimum sla"),
         ("job", "workload", "minimum preemptable cooldown work"),

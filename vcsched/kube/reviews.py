@@ -14,6 +14,7 @@ from vcsched.kube import caller_tokens
 from vcsched.kube.caller_tokens import ACCOUNT, AUDIENCE, LIFETIME_S, User
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.keys import SCHEDULING_GROUP
 
 TOKENS = "/apis/authentication.k8s.io/v1/tokenreviews"
 ACCESS = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
@@ -23,7 +24,7 @@ AT_ONCE = 8
 
 A caller needs up to three reviews for each namespace, and a thousand at once would delay binds.
 """
-_JOBS = (("batch", "jobs"), ("scheduling.volcano.sh", "podgroups"), ("batch.volcano.sh", "jobs"))
+_JOBS = (("batch", "jobs"), (SCHEDULING_GROUP, "podgroups"), ("batch.volcano.sh", "jobs"))
 
 
 async def listable(

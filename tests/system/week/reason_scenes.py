@@ -6,6 +6,7 @@ A scene is a generator. Each time that it yields a job, that job is told the nex
 from tests.system.week.clock import DAY, HOUR, MINUTE
 from tests.system.week.cluster.api import VOLCANO
 from tests.system.week.cluster.manifests import api_object, priority_class
+from tests.system.week.cluster.scheduler import TRUSTING
 from tests.system.week.company.scenario import gpus
 from tests.system.week.objects import GPU
 
@@ -163,7 +164,7 @@ def protected_borrower(cluster):
     yield owner
 
 
-@scene("OWNER_PROTECTED", conf="sharing", h100=2)
+@scene("OWNER_PROTECTED", conf=TRUSTING, h100=2)
 def protected_owner(cluster):
     settled(cluster, "protected", "a", size=2, cpu=60, gpus=1, is_protected=True)
     yield settled(cluster, "owner", "b", gpus=8)

@@ -10,7 +10,7 @@ from vcsched.kube.workloads.outline import Obj, items, mapping
 
 NAMESPACE = KINDS[Namespace]
 ROLE_BINDING = Resource("rbac.authorization.k8s.io", "v1", "rolebindings", True, "RoleBinding")
-MEMBER_LABELS = {"app.kubernetes.io/name": "vcsched", "app.kubernetes.io/component": "user"}
+MEMBER_LABELS = {keys.APPLICATION: "vcsched", keys.COMPONENT: "user"}
 """The labels of the RoleBindings that make members, both those of the chart and those of `team add`."""
 OWN_NAME = "vcsched-team"
 """The name of the objects that `team add` creates in a team's namespace."""

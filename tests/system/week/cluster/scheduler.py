@@ -35,6 +35,8 @@ from vcsched.scheduler import Scheduler
 
 _FLAGS = shipped.scheduler_flags()
 _SHIPPED = shipped.CONFIGURATION.read_text()
+TRUSTING = shipped.sharing_configuration().replace("protectionLimit: 1h", "patience: 24h")
+"""`sharing` without its protection limit, so that users can protect what they have borrowed."""
 OWNERS = workloads.SPARK, workloads.JOB
 """The workloads that the scheduler watches. Each further watch makes a week slower."""
 CONFIGURATIONS = {
@@ -71,6 +73,7 @@ class Replica:
         self._watches = [loop.spawn(each.run()) for each in reflectors]
         AutoscalerWatches(client, self._cache.link.put, options.node_autoscaling, self._watch).begin()
         self.catch_up()
+        self._send()  # as in the daemon, plugins read their stored state while the first lists arrive
         self._cache.successors.find_partially_bound()
 
     def stop(self):
@@ -84,6 +87,9 @@ class Replica:
         """Run one session, and return its writes once they are applied."""
         self.catch_up()
         self._scheduler.run_once()
+        return self._send()
+
+    def _send(self):
         self._cache.outbox.flush()
         applied = []
         while writes := self._take_writes():

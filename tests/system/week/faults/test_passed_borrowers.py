@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 
 from tests.system.week.clock import DAY, HOUR, MINUTE
+from tests.system.week.cluster.scheduler import TRUSTING
 from tests.system.week.faults.marks import require
 
 pytestmark = pytest.mark.slow
@@ -97,7 +98,7 @@ def test_an_owner_that_its_own_queue_passes_lends_its_place_to_nobody_either(clu
         assert holders(cluster) == {"starving"}
 
 
-@pytest.mark.parametrize("conf", ["shipped", "sharing"])
+@pytest.mark.parametrize("conf", ["shipped", pytest.param(TRUSTING, id="sharing")])
 def test_a_gang_of_all_nodes_starts_beside_an_owner_that_its_own_queue_passes_for_ever(cluster_of, conf):
     cluster = cluster_of(conf, h100=4)
     submit_every(cluster, 0, 3 * HOUR, "a", size=4, priority="high", is_protected=True, **known(4))

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.system.week.clock import DAY, HOUR, MINUTE
+from tests.system.week.cluster.scheduler import TRUSTING
 from tests.system.week.faults.marks import require
 
 pytestmark = pytest.mark.slow
@@ -141,7 +142,7 @@ def test_a_small_job_is_spared_if_the_other_victim_frees_enough(cluster_of):
 
 @pytest.mark.parametrize("priority", ["normal", "low"])
 def test_the_nodes_that_reclaim_frees_go_to_the_preemptor(cluster_of, priority):
-    cluster = cluster_of("sharing", h100=4, period_s=30)
+    cluster = cluster_of(TRUSTING, h100=4, period_s=30)
     cluster.add_team("c")
     cluster.set_weight("b", 2)
     cluster.submit("other", "c", size=2, gpus=8, estimate_s=5 * HOUR, is_protected=True)

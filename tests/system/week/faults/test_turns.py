@@ -3,6 +3,7 @@
 import pytest
 
 from tests.system.week.clock import DAY, HOUR, MINUTE
+from tests.system.week.cluster.scheduler import TRUSTING
 from vcsched.kube.keys import MIN_RUNTIME
 
 pytestmark = pytest.mark.slow
@@ -41,7 +42,8 @@ def test_the_gang_starts_after_a_day_and_gives_the_share_back_an_hour_later(clus
     assert not cluster.starts(gang, 12 * HOUR)
 
 
-def test_a_gang_with_a_minimum_run_time_gets_all_of_it_in_its_turn(cluster):
+def test_a_gang_with_a_minimum_run_time_gets_all_of_it_in_its_turn(cluster_of):
+    cluster = cluster_of(TRUSTING, h100=4, period_s=30 * MINUTE)
     keep_busy(cluster, 50 * MINUTE)
     gang = cluster.submit("gang", "b", size=4, gpus=8, min_runtime_s=2 * HOUR)
 

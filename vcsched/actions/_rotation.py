@@ -173,5 +173,5 @@ class QueueRotation:
 
 def _may_preempt(ssn: Session, job: Job) -> bool:
     """Return whether a job may evict jobs of a lower priority: for its minimum, or for a further replica."""
-    is_above_some = ssn.configuration.preempts and job.priority > min(ssn.cluster_state.priorities.counts)
+    is_above_some = ssn.configuration.lets_preempt(job) and job.priority > min(ssn.cluster_state.priorities.counts)
     return is_above_some and (job.is_service() or not job.has_started())

@@ -14,7 +14,6 @@ the second round. They would otherwise start first, only for it to preempt them.
 """
 
 from collections.abc import Callable, Collection
-from math import inf
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -119,7 +118,9 @@ class QueueRotation:
             if (job.blocked is None or not job.blocked.stands()) and job not in self._done:
                 with self._ssn.isolate(job):
                     self._borrows = self._is_shared and borrows(self._ssn, job)
-                if not (self._postpones and (self._borrows or job.priority < self._preemptors.get(queue, -inf))):
+                if not (
+                    self._postpones and (self._borrows or job.priority < self._preemptors.get(queue, job.priority))
+                ):
                     return job
                 self._postponed.setdefault(queue, []).append(job)
                 with self._ssn.isolate(job):

@@ -132,6 +132,26 @@ def test_a_program_that_saves_and_exits_with_0_is_not_complete(tmp_path, logs, l
     assert stopped("exec python3 saves.py", f"{logs.format(tmp_path)} {line}", program=SIGWAITS) == (143, "saved")
 
 
+@pytest.mark.parametrize("shell", [["bash", "--posix"], ["sh"]], ids=["bash", "sh"])
+@pytest.mark.parametrize(
+    ("after_wait", "program", "status"),
+    [
+        ("kill -TERM $$", "kill -KILL $$", 137),
+        ("kill -USR1 $$", "exit 200", 200),
+        (":", "trap 'sleep 0.3; exit 127' USR1; sleep 0.3; kill -USR1 $PPID; while :; do sleep 0.05; done", 127),
+    ],
+    ids=["SIGTERM at its death", "SIGUSR1 at its exit", "its own 127 after a signal"],
+)
+def test_a_signal_does_not_change_the_status_of_the_command(shell, after_wait, program, status):
+    """The function `wait` runs `after_wait` once, just when the shell's own `wait` has returned."""
+    once = f'wait() {{ command wait "$@"; set -- $?; [ -n "$sent" ] || {{ sent=1; {after_wait}; }}; return $1; }}'
+    parts = [once, *map(launcher.part, ("processes", "terminate")), "exec 3>&1 4>&2", launcher.part("supervise")]
+
+    done = subprocess.run([*shell, "-c", "\n".join([*parts, "exit $_status"]), "-", "sh", "-c", program], check=False)
+
+    assert done.returncode == status
+
+
 @pytest.mark.slow
 def test_bash_ends_if_sigterm_arrives_just_as_its_command_dies():
     """The shell shares a CPU with this process at the lowest priority, so it often wakes up to both at once."""

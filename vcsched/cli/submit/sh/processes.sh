@@ -25,5 +25,12 @@ _find() {
 _tick() { _ticks=$((_ticks + 1)); sleep 0.1 || { _ticks=$((_ticks + 9)); sleep 1; }; [ $_ticks -lt 30 ]; }
 _await() { for _pid; do while _is_alive $_pid; do _tick; done; done; }
 
+# Waits for a child and sets `_status`. A trap that interrupts this sets `_again`. If its signal came just after the
+# child's end, the shell has forgotten the child and reports 127, so the status of the wait before stands.
+_wait() {
+  _again= _last_status=$_status; ! kill -0 $1 || _last_status=127
+  wait $1; _status=$?; [ $_status != 127 ] || _status=${_last_status:-127}
+}
+
 # Signals processes unless they soon end by themselves.
 _finish() { _ticks=0; for _pid; do while _is_alive $_pid; do _tick || { kill -TERM "$@"; return; }; done; done; }

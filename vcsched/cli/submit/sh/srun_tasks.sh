@@ -91,7 +91,8 @@ exec 2>/dev/null
 
 _worst=0
 _collect() {
-  while _again=; wait $1; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done
+  _status=
+  while _wait $1; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done
   [ $_status -le $_worst ] || _worst=$_status
 }
 # A POSIX shell cannot wait for whichever task ends first, so --kill-on-bad-exit polls. A signal ends that: tasks that

@@ -14,7 +14,8 @@ exec 3>&- 4>&- 2>/dev/null
 # If a signal arrives just as the command ends, bash can reap the command without noting that, and would wait for ever.
 # shellcheck disable=SC2005,SC2046,SC3028,SC3045 # only bash runs `jobs`, and `echo` joins its lines
 _is_lost() { [ -n "$BASH" ] && [ ! -e /proc/$_child ] && [ -e /proc/$$ ] && _has "$(echo $(jobs -rp))" $_child; }
-while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ] && ! _is_lost; do :; done
+_status=
+while _wait $_child; [ -n "$_again" ] && [ $_status -gt 128 ] && ! _is_lost; do :; done
 trap '' HUP INT QUIT TERM USR1 USR2
 
 # Bash may have lost the status of a command that the fence has killed.

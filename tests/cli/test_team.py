@@ -20,11 +20,11 @@ pytestmark = pytest.mark.slow
 def run(tmp_path_factory):
     """A cluster in which the namespaces `lab` and `guests` each have a waiting job in the open queue `shared`."""
     world = World()
-    world.nodes(2, cpu=8)
+    world.nodes(2, cpu=8, resources={"nvidia.com/gpu": 4})
     world.queue("shared")
-    for name in "lab", "guests":
+    for name, gpus in ("lab", 2), ("guests", 4):
         world.namespace(name)
-        world.gang(f"of-{name}", cpu=100, queue="shared", namespace=name)
+        world.gang(f"of-{name}", cpu=100, requests={"nvidia.com/gpu": gpus}, queue="shared", namespace=name)
     with ApiServer(world.objects()) as server:
         kubeconfig = server.write_kubeconfig(tmp_path_factory.mktemp("teams") / "kubeconfig")
         with as_installed(kubeconfig) as daemon:
@@ -115,9 +115,15 @@ def test_bad_input_is_refused(run, words):
         ("queue set shared --allowed-namespaces lab", ["guests/of-guests"]),
         ("queue set shared --allowed-namespaces lab,guests", []),
         ("queue set shared --parent closed", ["guests/of-guests", "lab/of-lab"]),
+        ("queue set shared --capability cpu=99", ["guests/of-guests", "lab/of-lab"]),
+        ("queue set shared --capability cpu=100,nvidia.com/gpu=4", []),
+        ("queue set shared --capability nvidia.com/gpu=3", ["guests/of-guests"]),
+        ("queue set shared --max-gpus-per-user 2", ["guests/of-guests"]),
+        ("queue set shared --max-jobs-per-user 1", []),
+        ("queue set closed --capability cpu=1", []),
     ],
 )
-def test_a_change_names_the_jobs_that_would_lose_their_queue_and_needs_force(run, line, stranded):
+def test_a_change_names_the_jobs_that_it_would_strand_and_needs_force(run, line, stranded):
     run("queue create closed --allowed-namespaces default")
 
     plain, forced = run(f"{line} --dry-run"), run(f"{line} --dry-run --force")

@@ -31,11 +31,11 @@ TRIED = frozenset(("helps", "plan", "when", "listing", "starts", "maintenance", 
 def takes_long(question: str, args: Mapping[str, Any]) -> bool:
     """Return whether the simulation for a question may take half a minute in a large cluster.
 
-    It takes only seconds for the commands `vcsched jobs` and `vcsched plan -f`.
+    It takes only seconds for the commands `vcsched jobs`, `vcsched plan -f` and `vcsched queue set`.
     """
     if question == "starts":
         return not args.get("is_quick")
-    return bool(args.get("waiting")) if question == "listing" else "manifest" not in args
+    return bool(args.get("waiting")) if question == "listing" else args.keys().isdisjoint(("manifest", "limits"))
 
 
 def answers(directory: str) -> Mapping[str, Answer]:

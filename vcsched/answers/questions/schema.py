@@ -410,6 +410,12 @@ class Compared(Versioned):
     needs_autoscaler: bool = False
 
 
+class TooLarge(Versioned):
+    """The waiting jobs that would exceed a limit of a changed Queue, even if no other job ran."""
+
+    jobs: list[str]
+
+
 class Ground(Answer):
     """The basis of a job's estimated start. `ahead` counts the jobs of the same queue that start earlier. `ended`
     counts the pods that end before the job starts, and `known` says how many of them have a known end time. `timer`

@@ -18,6 +18,7 @@ from vcsched.answers.trials.apply import apply
 from vcsched.answers.trials.branch import Branch, ForbiddenError, TookTooLongError, UnusableError, stop_after
 from vcsched.answers.trials.conf_check import as_meant
 from vcsched.answers.trials.defaults import check_weight
+from vcsched.answers.trials.lower_limits import too_large
 from vcsched.answers.trials.manifest import ManifestError, read_manifest
 from vcsched.answers.trials.never import never
 from vcsched.answers.trials.outcome import outcome, unfinished
@@ -62,6 +63,8 @@ def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
     cluster = SimulatedCluster(cache, scheduler, args.get("hidden", ()))
     if "manifest" in args:
         return _of_manifest(cluster, args)
+    if "limits" in args:
+        return too_large(cluster, args["limits"])
     return _compared(cluster, _other_rules(cache, scheduler, args))
 
 

@@ -13,7 +13,7 @@ from vcsched.cli.queue import checks, settings, stranding
 from vcsched.cli.workloads.finding import COMMAND, send_command
 from vcsched.cli.workloads.targets import kind_of
 from vcsched.conf.duration import duration_s
-from vcsched.kube.keys import PROTECTION_LIMIT
+from vcsched.kube.keys import MAX_GPUS_PER_USER, MAX_JOBS_PER_USER, PROTECTION_LIMIT
 from vcsched.kube.merge_patch import merge_patch
 from vcsched.kube.objects import KINDS, Queue
 from vcsched.kube.printable import printable
@@ -117,7 +117,7 @@ _FIELDS = together(
     settings.OPTIONS,
     click.option("--dry-run", is_flag=True, help="Have the API server check it, and change nothing."),
     click.option(
-        "--force", is_flag=True, help="Accept a resource that no node offers yet, or that jobs lose their queue."
+        "--force", is_flag=True, help="Accept a resource that no node offers yet, or that jobs can no longer start."
     ),
     asks,
 )
@@ -159,10 +159,12 @@ def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: An
             "metadata": settings.with_settings(metadata, given, existing),
             "spec": _covering_guarantee(spec, deserved),
         }
+        changed, asking = merge_patch(existing, patch), (fields["daemon"], fields["token"])
         if spec.keys() & {"allowedNamespaces", "parent"}:
             access = stranding.present_access(cluster)
-            after = access.changed(merge_patch(existing, patch), {})
-            stranding.check(access, after, fields["daemon"], fields["token"], force=fields["force"])
+            stranding.check(access, access.changed(changed, {}), *asking, force=fields["force"])
+        if (spec | given).keys() & {"capability", "parent", MAX_GPUS_PER_USER, MAX_JOBS_PER_USER}:
+            stranding.check_limits(changed, *asking, force=fields["force"])
         made = cluster.request("PATCH", QUEUE.path(name=name), patch, {"dryRun": "All"} if dry_run else {})
         checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
         checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])

@@ -1,5 +1,6 @@
 """Finds the jobs that a change of a queue or team would keep from starting pods, before the change is made."""
 
+import json
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -72,8 +73,26 @@ def check(before: Access, after: Access, daemon: str, token: str, *, force: bool
 
     lost = [row for row in rows.values() if may_use(row, before, old) and not may_use(row, after, new)]
     names = sorted(f"{row['namespace']}/{row['name']} in queue {row['queue']}" for row in lost)
-    text = f"these jobs could start no further pod: {listed(names, _NAMED_JOBS)}"
-    if lost and not force:
-        step = "let them end first, or give --force and then move those that have not started with `vcsched update -q`"
+    step = "let them end first, or give --force and then move those that have not started with `vcsched update -q`"
+    _refuse("could start no further pod", names, step, force=force)
+
+
+def check_limits(queue: Obj, daemon: str, token: str, *, force: bool) -> None:
+    """Name the waiting jobs that this version of a Queue would make too large for a capability or a user's cap.
+
+    Raises `ClickException` if there are any, unless `force` is set.
+    """
+    try:
+        names = ask(daemon, token, "/plan", {"what": "limits"}, json.dumps(queue))["jobs"]
+    except click.ClickException as error:
+        warn([f"the scheduler has not checked whether waiting jobs still fit the limits: {error.message}"])
+        return
+    step = "let them run first, or give --force and then move them with `vcsched update -q`"
+    _refuse("would be too large ever to start", names, step, force=force)
+
+
+def _refuse(outcome: str, names: list[str], step: str, *, force: bool) -> None:
+    text = f"these jobs {outcome}: {listed(names, _NAMED_JOBS)}"
+    if names and not force:
         raise click.ClickException(printable(f"{text}; {step}"))
-    warn([text] if lost else [])
+    warn([text] if names else [])

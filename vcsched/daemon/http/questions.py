@@ -42,7 +42,7 @@ or kind=waiting and key=NAMESPACE, or no key for all namespaces
 """
 _PLAN = """\
 POST a manifest (namespace=NAME for what names none), POST a scheduler.conf with what=configuration,
-or give what=queue, queue, field, resource and value
+POST a Queue with what=limits, or give what=queue, queue, field, resource and value
 """
 _NO_ANSWER = "no answer in time: this replica does not lead, has just started, or is in a long session"
 
@@ -273,8 +273,8 @@ def _planned(asked: Asked) -> dict[str, str] | None:
                 "namespace": query.get("namespace") or "default",
                 "for": query.get("for", ""),
             }
-        case "configuration" if asked.body:
-            return {"configuration": asked.body}
+        case "configuration" | "limits" as what if asked.body:
+            return {what: asked.body}
         case "queue" if query.get("queue") and query.get("field") and query.get("value"):
             return {name: query.get(name, "") for name in ("queue", "field", "resource", "value")}
     return None

@@ -29,11 +29,8 @@ class RoutedPreemption:
             return False
         jobs = self._changes.take(state.job_log)
         if jobs is None:
-            self._waiting.clear()
-        for job in state.jobs.values() if jobs is None else jobs:
-            if job.pending and job.is_routed():
-                self._waiting.add(job)
-            else:
-                self._waiting.discard(job)
+            jobs, self._waiting = state.jobs.values(), set()
+        self._waiting.difference_update(jobs)
+        self._waiting.update(state.object_faults.select(jobs, lambda job: job.pending and job.is_routed()))
         lowest = min(state.priorities.counts, default=0)
         return any(job.priority > lowest for job in self._waiting)

@@ -39,7 +39,7 @@ custom:
   priority_class_name: system-cluster-critical
   logging_format: ~ # of all components: text (the default) or json
   # For scrapers that were set up for Volcano: also serve the metrics without TLS and token, on ports 8080 and 8081.
-  # Whoever network_policy.metrics_from admits can then read the names of all jobs (docs/tasks/install.md#monitoring).
+  # Every pod that network_policy.metrics_from admits can then read the names of all jobs (docs/tasks/install.md#monitoring).
   plain_metrics_enable: false
 
   scheduler_name: ~ # a name or a list of names; default: volcano

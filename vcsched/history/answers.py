@@ -6,7 +6,7 @@ or its database is down.
 
 Times are Unix seconds. `since` and `until` bound a period, by default from the oldest record to now. The *filters* are
 `namespace`, `queue`, `user` and `selector` (on labels). An empty parameter counts as absent. Only the jobs of
-namespaces that the caller may see are listed or summed. Whoever sees only some namespaces sees no job of a deleted
+namespaces that the caller may see are listed or summed. A caller who sees only some namespaces sees no job of a deleted
 namespace that had the same name.
 """
 

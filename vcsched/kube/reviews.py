@@ -1,6 +1,6 @@
 """Authenticates and authorizes the callers of vcsched's HTTP API through the API server.
 
-A TokenReview identifies the caller, and a SubjectAccessReview checks their permissions. Whoever may list the jobs of
+A TokenReview identifies the caller, and a SubjectAccessReview checks their permissions. A user who may list the jobs of
 a namespace may also learn why one of them is pending. The right to list any one of `_JOBS` counts as that.
 """
 

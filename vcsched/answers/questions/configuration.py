@@ -1,6 +1,6 @@
 """Answers `/configuration`: the scheduler.conf in force, as far as a replay needs it.
 
-The text is written anew from what the scheduler has parsed, because the file may have passwords: in `metrics`, in an
+The text is generated from what the scheduler has parsed, because the file may have passwords: in `metrics`, in an
 extender's URL, in a custom plugin's arguments, or in a comment.
 """
 

@@ -140,7 +140,7 @@ def _write(cluster: Cluster, wanted: Wanted, *, dry_run: bool) -> str:
         result, request = "created", ("POST", resource.path(namespace), obj)
     elif all(value in ([], None) or value == existing.get(key) for key, value in merge_patch(existing, obj).items()):
         return f"{resource.kind.lower()}/{name} unchanged"
-    else:  # a list is replaced whole, so an edit by somebody else must fail this one
+    else:  # a list is replaced whole, so a concurrent edit must fail this one
         version = {"metadata": {"resourceVersion": existing["metadata"]["resourceVersion"]}}
         result, request = "changed", ("PATCH", resource.path(namespace, name), merge_patch(obj, version))
     if not dry_run:

@@ -58,7 +58,8 @@ def test_a_grant_has_every_safeguard_of_a_team(by_label):
 
     of_teams = {name.removesuffix(".teams") for name in chart() if name.endswith(".teams")}
     assert {name.removesuffix(".grants") for name in objects if name.endswith(".grants")} == of_teams != set()
-    assert "--team-namespaces=old" in container(objects[SCHEDULER])["args"]
+    for process in SCHEDULER, "Deployment/vcsched-history":
+        assert "--team-namespaces=old" in container(objects[process])["args"]
 
 
 def test_the_policy_follows_the_scheduler_names_and_the_described_kinds():

@@ -32,7 +32,7 @@ from vcsched.answers.questions.queues import queues
 from vcsched.answers.trials.branch import Branch
 from vcsched.answers.trials.listing import listing
 from vcsched.cli.past.listing import _update
-from vcsched.kube.keys import GROUP_NAME, SCHEDULING_API
+from vcsched.kube.keys import GROUP_NAME, SCHEDULING_API, TEAM
 from vcsched.simulator.storage.registry import stamp_of
 
 pytestmark = SQLITE_ONLY
@@ -113,6 +113,20 @@ def test_without_lists_the_hours_go_to_the_queue_that_the_scheduler_charges(open
     move(open_world, named)
     queue = "ours" if move is pod_annotation and not named else queue  # its owner still names that
     assert hours_after_one(open_world, restarts) == cpus(open_world) == {queue: 2}
+
+
+@RESTARTS
+@pytest.mark.parametrize("is_granted", [False, True], ids=["label", "grant"])
+def test_without_lists_a_team_cannot_move_its_hours_to_an_open_queue(engine, monkeypatch, is_granted, restarts):
+    monkeypatch.setattr(HistoryWorld, "team_namespaces", ("default",) * is_granted)
+    world = teams(world=HistoryWorld(engine), has_lists=False)
+    namespace = world.get("Namespace", "default")
+    edit(world, [namespace], "labels", **({} if is_granted else {TEAM: "ours"}))
+    edit(world, [namespace], **{QUEUE: "ours"})
+
+    owner_annotation(world, "theirs")
+
+    assert hours_after_one(world, restarts) == cpus(world) == {"ours": 2}
 
 
 def test_a_move_during_a_gap_counts_from_the_end_of_the_gap(open_world):

@@ -1,6 +1,7 @@
 """A team uses only its queues, its routed pods keep their meaning, and its workloads count for their authors."""
 
 import json
+from functools import partial
 
 import pytest
 
@@ -8,12 +9,16 @@ from tests.support.plugins.configuring import without_stored_usage
 from tests.support.workloads.operators import QUEUE, everything, indexed, job_set, made, operate, samples, template
 from tests.support.workloads.owned_jobs import planned
 from tests.support.workloads.world import WorkloadWorld
+from vcsched.actions.preempt import Preempt
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.plan import plan
 from vcsched.cli import shipped
 from vcsched.conf.reader import parse
 from vcsched.conf.sharing import missing_for_sharing
 from vcsched.kube import keys
 from vcsched.kube.link import Evict
-from vcsched.model.job_names import user_of
+from vcsched.model.job import Job
+from vcsched.model.job_names import ANOTHER_JOB, user_of
 
 SHIPPED = shipped.CONFIGURATION.read_text()
 SHARING = without_stored_usage(shipped.sharing_configuration())
@@ -63,6 +68,19 @@ def test_a_job_starts_in_an_open_queue_once_its_namespace_is_no_team_any_more():
     world.session()
 
     assert world.bound("job") == 1
+
+
+def test_the_jobs_that_a_lower_limit_would_strand_are_named_only_to_those_who_may_see_them():
+    world = cluster(is_team=False)
+    for name in "default", "secret":
+        world.gang("large", cpu=8, queue="open", namespace=name)
+    world.session()
+    queue = world.get("Queue", "open")
+    lower = json.dumps(queue | {"spec": queue["spec"] | {"capability": {"cpu": "7"}}})
+
+    answer = Branch(partial(plan, world.cache, world.scheduler, {"limits": lower, "hidden": {"secret"}})).answer(60.0)
+
+    assert answer["jobs"] == [ANOTHER_JOB, "default/large"]
 
 
 def routed(obj):
@@ -119,6 +137,47 @@ def test_a_routed_pod_preempts_in_its_queue_without_the_action(conf, annotations
     world.session(2)
 
     assert [each.name for each in world.of_type(Evict)] == ["filler"] * evicts
+
+
+@pytest.mark.inside
+def test_preemption_for_routed_pods_runs_only_while_one_waits(monkeypatch):
+    world, runs = cluster(), []
+    monkeypatch.setattr(Preempt, "execute", lambda *_: runs.append(1))
+    world.priority_class("urgent", 1000)
+    world.pod("filler", cpu=4)
+    pod = world.pod("urgent", cpu=5, priority_class="urgent", annotations=ROUTED)
+    world.session()
+    assert len(runs) == 1
+
+    world.delete(pod)
+    world.pod("other", cpu=5, priority_class="urgent")
+    world.session()
+
+    assert len(runs) == 1
+
+
+@pytest.mark.inside
+@pytest.mark.usefixtures("object_faults_expected")
+def test_an_error_in_telling_whether_a_job_is_routed_stops_no_other_job(monkeypatch):
+    world = cluster()
+    monkeypatch.setattr(Job, "is_routed", lambda job: 1 / 0 if job.name == "bad" else False)
+    world.gang("bad", cpu=1, queue="own")
+    world.gang("good", cpu=1, queue="own")
+
+    world.session()
+
+    assert (world.bound("bad"), world.bound("good")) == (0, 1)
+
+
+def test_an_edit_of_a_teams_namespace_that_keeps_its_queue_drops_no_cache():
+    world, edited = cluster(), namespace()
+    world.session()
+    version = world.cache.cluster_state.global_version
+    edited["metadata"]["annotations"]["note"] = "x"
+
+    world.upsert([edited])
+
+    assert world.cache.cluster_state.global_version == version
 
 
 @pytest.mark.parametrize(

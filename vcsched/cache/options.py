@@ -3,11 +3,10 @@
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from vcsched.kube.keys import TEAM
 from vcsched.kube.link import Reference
 
 if TYPE_CHECKING:
-    from vcsched.kube.objects import ObjectMeta
+    pass
 
 _UNKNOWN_POD = Reference("Pod", "volcano-system", "", "")
 
@@ -44,10 +43,6 @@ class CacheOptions:
     node_wait_s: float = 900.0  # how long a job waits for an autoscaler's nodes
     request_scheduler: str = "volcano-node-request"  # the scheduler name of request pods
     own_pod: Reference = _UNKNOWN_POD  # owns the request pods, in its namespace
-
-    def is_team(self, namespace: ObjectMeta) -> bool:
-        """Return whether the Namespace with this metadata belongs to a team."""
-        return TEAM in namespace.labels or namespace.name in self.team_namespaces
 
     @property
     def component(self) -> str:

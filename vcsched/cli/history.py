@@ -76,6 +76,7 @@ def _url(_: click.Context, __: click.Parameter, text: str) -> str:
 @click.option("--default-queue", default="default", help="Queue of jobs that name none, as for the scheduler.")
 @click.option("--gangs-from", multiple=True, callback=_names, help="Sources of gangs, as for the scheduler.")
 @click.option("--workload-kinds", default="", help="Further kinds of workloads, as for the scheduler.")
+@click.option("--team-namespaces", multiple=True, callback=_names, help="Teams without a label, as for the scheduler.")
 @click.option(
     "--allow-rollback",
     is_flag=True,

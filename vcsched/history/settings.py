@@ -9,8 +9,8 @@ Address = tuple[str, int]
 class Settings:
     """The flags of `vcsched history`.
 
-    `scheduler_names`, `default_queue`, `gangs_from` and `workload_kinds` define what a job is, and must match the
-    scheduler's flags.
+    `scheduler_names`, `default_queue`, `gangs_from`, `workload_kinds` and `team_namespaces` define what a job is and
+    which queue it counts against. They must match the scheduler's flags.
     """
 
     database: str = field(default="", repr=False)
@@ -27,6 +27,7 @@ class Settings:
     default_queue: str = "default"
     gangs_from: tuple[str, ...] = ()
     workload_kinds: str = ""
+    team_namespaces: tuple[str, ...] = ()
     delete_finished_after_days: int = 0
     database_file: str = ""
     prometheus_url: str = field(default="", repr=False)

@@ -130,8 +130,3 @@ def rows_of(queues: Iterable[Queue]) -> int:
     for queue in queues:
         rows |= 1 << queue.row
     return rows
-
-
-def is_restricted(obj: QueueObject) -> bool:
-    """Return whether a Queue's own `allowedNamespaces` exclude any namespace."""
-    return bool(obj.spec.allowed_namespaces) and "*" not in obj.spec.allowed_namespaces

@@ -1,15 +1,31 @@
 """The rule for which namespaces may use a queue. The scheduler enforces it, and commands predict what it strands."""
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from typing import TYPE_CHECKING
 
+from vcsched.kube.keys import QUEUE_NAME, TEAM
 from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
-    from vcsched.kube.objects import Queue
+    from vcsched.kube.objects import ObjectMeta, Queue
 
 Lists = dict[str, frozenset[str]]
 """The `allowedNamespaces` lists that apply to a queue, by the name of the queue or ancestor that states each."""
+
+
+def is_team(namespace: ObjectMeta, granted: Container[str]) -> bool:
+    """Return whether a Namespace belongs to a team. `granted` has the names of `--team-namespaces`."""
+    return TEAM in namespace.labels or namespace.name in granted
+
+
+def queue_of_team(namespace: ObjectMeta, granted: Container[str]) -> str:
+    """Return the queue that a team's Namespace names, or "" if it names none or belongs to no team."""
+    return namespace.annotations.get(QUEUE_NAME, "") if is_team(namespace, granted) else ""
+
+
+def is_restricted(queue: Queue) -> bool:
+    """Return whether a Queue's own `allowedNamespaces` exclude any namespace."""
+    return bool(queue.spec.allowed_namespaces) and "*" not in queue.spec.allowed_namespaces
 
 
 def lists_of(lineage: Sequence[Queue]) -> Lists:

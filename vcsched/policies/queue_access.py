@@ -28,7 +28,7 @@ from vcsched.kube.printable import printable
 from vcsched.model import podflags
 from vcsched.model.namespace_queues import queue_name
 from vcsched.model.queue import ROOT, with_named_parents
-from vcsched.model.queue_lists import Lists, exclusion, lists_of
+from vcsched.model.queue_lists import Lists, exclusion, is_restricted, lists_of, queue_of_team
 from vcsched.model.status import TERMINATED
 
 if TYPE_CHECKING:
@@ -75,9 +75,8 @@ class QueueAccess(Policy):
         if self._version != state.global_version:
             self._version = state.global_version
             teams = self._queues_of_teams() if self._is_enforced else {}
-            restrictions = _restrictions(state.queues) if self._is_enforced else {}
-            if not (teams or any(map(_restricts, restrictions.values()))):
-                restrictions = {}
+            has_lists = self._is_enforced and any(is_restricted(queue.obj) for queue in state.queues.values())
+            restrictions = _restrictions(state.queues) if teams or has_lists else {}
             obstacles = _obstacles(state.queues, self._cache.namespace_queues.has_tree) if restrictions else {}
             if restrictions and not self._restrictions:
                 self._accept_started()
@@ -90,9 +89,12 @@ class QueueAccess(Policy):
                 self._judge(job)
 
     def _queues_of_teams(self) -> dict[str, str]:
-        namespaces, is_team = self._state.namespaces, self._cache.options.is_team
-        named = self._cache.groups.namespace_queues.items()
-        return {name: queue_name(queue, name) for name, queue in named if queue and is_team(namespaces[name].metadata)}
+        granted = self._cache.options.team_namespaces
+        return {
+            name: queue_name(queue, name)
+            for name, namespace in self._state.namespaces.items()
+            if (queue := queue_of_team(namespace.metadata, granted))
+        }
 
     def _accept_started(self) -> None:
         """Record the current queue on every started pod, when the first `allowedNamespaces` list appears.
@@ -211,10 +213,6 @@ def _obstacles(queues: Mapping[str, Queue], has_tree: bool) -> dict[str, str]:
         else:
             found[name] = "is not a leaf queue" if name in parents else ""
     return found
-
-
-def _restricts(lists: Lists) -> bool:
-    return any("*" not in allowed for allowed in lists.values())
 
 
 def _restrictions(queues: Mapping[str, Queue]) -> dict[str, Lists]:

@@ -367,6 +367,7 @@ spec:
 {{- define "vcsched.schedulerFlags" -}}
 {{- $custom := .Values.custom }}
 {{- with $custom.scheduler_gangs_from }} --gangs-from={{ join "," . }}{{ end }}
+{{- with include "vcsched.grantedNamespaces" . | fromJsonArray }} --team-namespaces={{ join "," . }}{{ end }}
 {{- with $custom.scheduler_plugins_dir }} --plugins-dir={{ . }}{{ end }}
 {{- print " --feature-gates=" (include "vcsched.featureGates" .) " " (join " " $custom.scheduler_extra_args) }}
 {{- end }}

@@ -62,7 +62,7 @@ spec:
             {{- range include "vcsched.schedulerNames" . | fromJsonArray }}
             - {{ print "--scheduler-name=" . | quote }}
             {{- end }}
-            {{- range regexFindAll "--(gangs-from|default-queue|scheduler-name)[= ]\\S+" (include "vcsched.schedulerFlags" .) -1 }}
+            {{- range regexFindAll "--(gangs-from|default-queue|scheduler-name|team-namespaces)[= ]\\S+" (include "vcsched.schedulerFlags" .) -1 }}
             - {{ replace " " "=" . | quote }}
             {{- end }}
             {{- with $custom.scheduler_workload_kinds }}

@@ -37,7 +37,10 @@ class HistoryWorld(WorkloadWorld):
 
     def restart_history(self):
         stored = tracked(self.engine)
-        self.tracker = Tracker(Settings(gangs_from=self.gangs_from, prometheus_url=self.prometheus_url), stored)
+        settings = Settings(
+            gangs_from=self.gangs_from, team_namespaces=self.team_namespaces, prometheus_url=self.prometheus_url
+        )
+        self.tracker = Tracker(settings, stored)
         listed = [Upsert(each) for each in self._existing.values()]
         write(self.engine, self.tracker.catch_up(listed, self.now, stored.seen or self.now))
 

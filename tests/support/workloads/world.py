@@ -19,10 +19,13 @@ from vcsched.simulator.storage.registry import stamp_of
 class WorkloadWorld(SessionWorld):
     gangs_from = ("groups", "owners")
     gate_removals = 0
+    team_namespaces = ()
 
     def _know_nothing(self) -> None:
         super()._know_nothing()
-        options = CacheOptions(gangs_from=self.gangs_from, gate_removals=self.gate_removals)
+        options = CacheOptions(
+            gangs_from=self.gangs_from, gate_removals=self.gate_removals, team_namespaces=self.team_namespaces
+        )
         self.cache = new_cache(options=options, clock=self.cache.clock, steady=self.cache.steady)
         self.made: dict[str, Obj] = {}
         self._owners: dict[str, Obj] = {}

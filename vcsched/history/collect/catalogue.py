@@ -4,28 +4,40 @@ from typing import Any
 
 from vcsched.history.collect.device_types import DeviceTypes
 from vcsched.history.collect.objects import Vcjob
-from vcsched.kube.objects import KINDS, Node, Object, Queue, ReplicaSet, ResourceSlice, StatefulSet, Workload, key_of
+from vcsched.history.settings import Settings
+from vcsched.kube.objects import (
+    KINDS,
+    Namespace,
+    Node,
+    Object,
+    Queue,
+    ReplicaSet,
+    ResourceSlice,
+    StatefulSet,
+    Workload,
+    key_of,
+)
 from vcsched.kube.objects.node import NodeCondition
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.references import controllers_of
 from vcsched.model.outages import unready_condition
-from vcsched.model.queue import is_restricted
+from vcsched.model.queue_lists import is_restricted, queue_of_team
 from vcsched.model.workloads.membership import Workloads
 
 
 class Catalogue:
-    """The history's index of all watched objects other than pods, by uid and by name.
+    """The history's index of all watched objects other than pods, by uid and by name."""
 
-    `gangs_from` must match the scheduler's flag.
-    """
-
-    def __init__(self, gangs_from: tuple[str, ...]) -> None:
-        self.workloads = Workloads(gangs_from)
+    def __init__(self, settings: Settings) -> None:
+        self.workloads = Workloads(settings.gangs_from)
         self.by_uid: dict[str, Object] = {}
-        self.restricted_queues: set[str] = set()  # uids; while there are any, the scheduler records queues on pods
+        # The uids of Queues with a list and of teams with a queue. While there are any, the scheduler records queues
+        # on pods.
+        self.restrictions: set[str] = set()
         self.down_nodes: dict[str, NodeCondition] = {}  # by name, the condition Ready where it is not true
         self.device_types = DeviceTypes()
+        self._granted = settings.team_namespaces
         self._vcjobs: dict[str, Summary] = {}
         self._by_key: dict[tuple[type, str], Any] = {}
 
@@ -35,9 +47,9 @@ class Catalogue:
             self.device_types.add(obj)
             return
         self.by_uid[obj.metadata.uid] = obj
-        self.restricted_queues.discard(obj.metadata.uid)
-        if isinstance(obj, Queue) and is_restricted(obj):
-            self.restricted_queues.add(obj.metadata.uid)
+        self.restrictions.discard(obj.metadata.uid)
+        if self._restricts(obj):
+            self.restrictions.add(obj.metadata.uid)
         if isinstance(obj, Node):
             self.down_nodes.pop(key_of(obj), None)
             if (unready := unready_condition(obj)) is not None:
@@ -53,11 +65,16 @@ class Catalogue:
             source = kinds.BY_KIND[resource.api_version, resource.kind]
             self.workloads.add(kinds.from_metadata(source, resource.api_version, obj.metadata))
 
+    def _restricts(self, obj: Object) -> bool:
+        if isinstance(obj, Namespace):
+            return bool(queue_of_team(obj.metadata, self._granted))
+        return isinstance(obj, Queue) and is_restricted(obj)
+
     def remove(self, uid: str) -> None:
         """Remove the object with this uid from the index. A newer object with the same name stays."""
         self.device_types.remove(uid)
         self._vcjobs.pop(uid, None)
-        self.restricted_queues.discard(uid)
+        self.restrictions.discard(uid)
         if (workload := self.workloads.by_uid.get(uid)) is not None:
             self.workloads.remove(workload)
         if (obj := self.by_uid.pop(uid, None)) is not None and self.get(type(obj), key_of(obj)) is obj:

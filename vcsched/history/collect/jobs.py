@@ -45,7 +45,7 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
     `gap` is normally None. While the history catches up after an outage, it is the time at which the outage began.
     """
     summary, progress = known.summary(job.progress.owner), job.progress
-    if known.restricted_queues:
+    if known.restrictions:
         _follow_queue(job, pods)
     if summary is None and progress.owner and job.state in ENDED:
         return

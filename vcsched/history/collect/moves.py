@@ -57,7 +57,7 @@ class Moves:
             self.stale.update(key for key, pod in self._samples.items() if pod.metadata.namespace in namespaces)
 
     def note_open_queues(self) -> None:
-        """Mark every job's queue for recomputation, because no queue has `allowedNamespaces` restrictions any more.
+        """Mark every job's queue for recomputation, because every namespace may now use every queue.
 
         A job that was not allowed to move to a restricted queue may now be in that queue.
         """

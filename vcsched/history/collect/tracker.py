@@ -41,7 +41,7 @@ class Tracker:
 
     def __init__(self, settings: Settings, stored: Batch) -> None:
         self._settings = settings
-        self._known = Catalogue(settings.gangs_from)
+        self._known = Catalogue(settings)
         # Jobs are indexed by namespace and `Identity.key`. With the key alone, a pod could join a job in another
         # namespace by naming the uid of that job's owner, if the owner's kind is not watched.
         self._jobs: dict[str, JobRecord] = {}
@@ -129,7 +129,7 @@ class Tracker:
         `gap` is the time at which the cluster was last observed. A tracked object that is missing from the lists was
         deleted since then, and `gap` is recorded as its end time.
         """
-        self._known, self._moves = Catalogue(self._settings.gangs_from), Moves()
+        self._known, self._moves = Catalogue(self._settings), Moves()
         listed = {each.obj.metadata.uid for each in messages if type(each) is Upsert}
         for uid in [*self._pods.keys() - listed, *self._anchored.keys() - listed]:
             self._delete(uid, gap, UNKNOWN)
@@ -142,7 +142,7 @@ class Tracker:
         # Events of different kinds arrive in any order, so owners are added before their pods and removed after them.
         upserts = [each.obj for each in messages if type(each) is Upsert]
         others = [obj for obj in upserts if type(obj) is not DetailedPod]
-        were_down, was_restricted = set(self._known.down_nodes), bool(self._known.restricted_queues)
+        were_down, was_restricted = set(self._known.down_nodes), bool(self._known.restrictions)
         self._moves.note_edits(others, self._known)
         _for_each(lambda obj, _: self._known.add(obj), others, now)
         if down := self._known.down_nodes.keys() - were_down:
@@ -157,7 +157,7 @@ class Tracker:
             if type(each) is Deleted:
                 self._delete(each.uid, now, DELETED)
                 self._export(each.kind, each.key)
-        if was_restricted and not self._known.restricted_queues:
+        if was_restricted and not self._known.restrictions:
             self._moves.note_open_queues()
         self._refresh(now, None)
         batch, self._batch = self._batch, Batch()
@@ -267,7 +267,7 @@ class Tracker:
         return job
 
     def _set_queue(self, job: JobRecord, named: str) -> None:
-        if job.started is None or not self._known.restricted_queues:  # otherwise only the scheduler moves it
+        if job.started is None or not self._known.restrictions:  # otherwise only the scheduler moves it
             job.queue = as_text(queue_name(named or self._settings.default_queue, job.namespace))
 
     def _name_of(self, uid: str) -> str:
@@ -302,7 +302,7 @@ class Tracker:
                     self._batch.runs[run.uid] = copy(run)
                 old = self._written.get(key)
                 if job.started is not None and (old is None or old.started is None):
-                    job.progress.is_queue_provisional = bool(self._known.restricted_queues)
+                    job.progress.is_queue_provisional = bool(self._known.restrictions)
                 jobs.refresh(job, self._members[key].values(), self._known, now, gap)
                 for booking in bookings.rebook(old or job, job, self._members[key].values(), now):
                     self._batch.bookings[job.uid, booking.since] = booking

@@ -121,14 +121,14 @@ def test_resources_that_kube_scheduler_gave_away_are_respected():
     wait(lambda: len(running("ours")) == 3)
 
 
-def test_explain_tells_of_a_missing_image_and_a_missing_pod_failure_policy():
+def test_explain_tells_of_a_missing_image_and_asks_for_no_pod_failure_policy():
     job = gang("careless", 7, containers=[{"name": "a", "image": "localhost/missing:1", "imagePullPolicy": "Never"}])
     del job["spec"]["podFailurePolicy"]
     apply(job)
 
     wait(lambda: "7 pods not started by the kubelet" in explain("job", "careless"))
 
-    assert "can fail after its first preemption" in explain("job", "careless")
+    assert "backoffLimit" not in explain("job", "careless")  # our evictions use up no retries
 
 
 def test_both_dump_signals_work_on_the_leader_and_are_answered_by_the_standby():

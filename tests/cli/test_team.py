@@ -121,16 +121,49 @@ def test_bad_input_is_refused(run, words):
         ("queue set shared --max-gpus-per-user 2", ["guests/of-guests"]),
         ("queue set shared --max-jobs-per-user 1", []),
         ("queue set closed --capability cpu=1", []),
+        ("queue set shared --parent capped", ["guests/of-guests"]),
     ],
 )
 def test_a_change_names_the_jobs_that_it_would_strand_and_needs_force(run, line, stranded):
     run("queue create closed --allowed-namespaces default")
+    run("queue create capped --max-gpus-per-user 2")
 
     plain, forced = run(f"{line} --dry-run"), run(f"{line} --dry-run --force")
 
     assert (plain.exit_code, forced.exit_code) == (int(bool(stranded)), 0)
     for done in plain, forced:
         assert [name for name in ("guests/of-guests", "lab/of-lab") if name in done.stderr] == stranded
+
+
+def test_a_team_is_not_put_below_a_parent_whose_cap_its_waiting_job_exceeds(run):
+    run("queue create small --max-gpus-per-user 2")
+    run("team add moved")
+    assert run("submit -n moved --name wide --image busybox --pods 3 --gpus 4 --force -- true").exit_code == 0
+    wait(lambda: job(run, "moved").get("requests"), "12")
+
+    done = run("team add moved --parent small")
+
+    assert (done.exit_code, "moved/wide" in done.stderr) == (1, True)
+
+
+def test_a_job_that_waits_for_another_is_named_before_it_has_pods(run):
+    run("team add steps")
+    assert run("submit -n steps --name first --image busybox --cpu 1 -- sleep 600").exit_code == 0
+    assert run("submit -n steps --name second --image busybox --pods 2 --gpus 4 --after first -- true").exit_code == 0
+    wait(lambda: [each["requests"] for each in json.loads(run("jobs -n steps -o json").stdout)["jobs"]].count("8"), 1)
+
+    for limit in "--capability nvidia.com/gpu=4", "--max-gpus-per-user 4":
+        done = run(f"queue set steps {limit}")
+        assert (done.exit_code, "steps/second" in done.stderr, "steps/first" in done.stderr) == (1, True, False)
+
+
+def test_a_capability_that_would_not_limit_the_queues_below_gets_a_warning(run):
+    run("queue create above")
+    run("queue create below --parent above")
+    wait(lambda: "below" in run("queues").stdout)
+
+    assert "enableHierarchy" in run("queue set above --capability cpu=1").stderr
+    assert "enableHierarchy" not in run("queue set below --capability cpu=1").stderr
 
 
 def test_a_namespace_with_pods_gets_no_pod_security_level_unasked(run):

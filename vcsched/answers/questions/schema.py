@@ -411,9 +411,11 @@ class Compared(Versioned):
 
 
 class TooLarge(Versioned):
-    """The waiting jobs that would exceed a limit of a changed Queue, even if no other job ran."""
+    """The waiting jobs that would exceed a limit of a changed Queue, even if no other job ran. `warnings` has
+    those about queues that the change would add to the answer of `queues`."""
 
     jobs: list[str]
+    warnings: list[str]
 
 
 class Ground(Answer):

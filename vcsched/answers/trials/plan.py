@@ -60,11 +60,11 @@ READERS = {
 
 def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Any:
     """Simulate a manifest, another configuration or a changed queue, as `args` asks. Call this only in a `Branch`."""
+    if "limits" in args:
+        return too_large(cache, scheduler, args["limits"], args.get("hidden", ()))
     cluster = SimulatedCluster(cache, scheduler, args.get("hidden", ()))
     if "manifest" in args:
         return _of_manifest(cluster, args)
-    if "limits" in args:
-        return too_large(cluster, args["limits"])
     return _compared(cluster, _other_rules(cache, scheduler, args))
 
 

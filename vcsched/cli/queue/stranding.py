@@ -73,8 +73,7 @@ def check(before: Access, after: Access, daemon: str, token: str, *, force: bool
 
     lost = [row for row in rows.values() if may_use(row, before, old) and not may_use(row, after, new)]
     names = sorted(f"{row['namespace']}/{row['name']} in queue {row['queue']}" for row in lost)
-    step = "let them end first, or give --force and then move those that have not started with `vcsched update -q`"
-    _refuse("could start no further pod", names, step, force=force)
+    _refuse("could start no further pod", names, force=force)
 
 
 def check_limits(queue: Obj, daemon: str, token: str, *, force: bool) -> None:
@@ -83,16 +82,17 @@ def check_limits(queue: Obj, daemon: str, token: str, *, force: bool) -> None:
     Raises `ClickException` if there are any, unless `force` is set.
     """
     try:
-        names = ask(daemon, token, "/plan", {"what": "limits"}, json.dumps(queue))["jobs"]
+        answer = ask(daemon, token, "/plan", {"what": "limits"}, json.dumps(queue))
     except click.ClickException as error:
         warn([f"the scheduler has not checked whether waiting jobs still fit the limits: {error.message}"])
         return
-    step = "let them run first, or give --force and then move them with `vcsched update -q`"
-    _refuse("would be too large ever to start", names, step, force=force)
+    _refuse("would be too large for their limits", answer["jobs"], force=force)
+    warn(answer["warnings"])
 
 
-def _refuse(outcome: str, names: list[str], step: str, *, force: bool) -> None:
+def _refuse(outcome: str, names: list[str], *, force: bool) -> None:
     text = f"these jobs {outcome}: {listed(names, _NAMED_JOBS)}"
     if names and not force:
+        step = "let them end first, or give --force and then move those that have not started with `vcsched update -q`"
         raise click.ClickException(printable(f"{text}; {step}"))
     warn([text] if names else [])

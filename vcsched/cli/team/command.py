@@ -64,7 +64,7 @@ def team() -> None:
     type=click.Choice(["restricted", "baseline", "privileged"]),
     help="The Pod Security level of its namespace; at first baseline.",
 )
-@click.option("--force", is_flag=True, help="Go on although jobs lose their queue.")
+@click.option("--force", is_flag=True, help="Go on although jobs can no longer start.")
 @asks
 def add(name: str, dry_run: bool, force: bool, daemon: str, token: str, output: str, **given: Any) -> None:
     """Create a team's namespace and queue or adopt them, and let its members run jobs there.
@@ -77,11 +77,14 @@ def add(name: str, dry_run: bool, force: bool, daemon: str, token: str, output: 
         namespace, queue = wanted[:2]
         queue_name = queue.obj["metadata"]["name"]
         access = stranding.present_access(cluster)
-        after = access.changed(merge_patch(queue.existing or {}, queue.obj), {name: queue_name})
+        changed = merge_patch(queue.existing or {}, queue.obj)
+        after = access.changed(changed, {name: queue_name})
         if excluded := exclusion(name, queue_name, after.lists().get(queue_name, {}), queue_name):
             raise click.ClickException(excluded)  # by the list of an ancestor
         if namespace.existing is not None or queue.existing is not None:
             stranding.check(access, after, daemon, token, force=force)
+        if queue.existing is not None and given["parent"]:
+            stranding.check_limits(changed, daemon, token, force=force)
         # The Queue is the most likely to be refused, and the namespace's pods need it at once.
         results = [_write(cluster, each, dry_run=dry_run) for each in (queue, namespace, *wanted[2:])]
     answer = {"apiVersion": "v1", "kind": "List", "items": [each.obj for each in wanted]}

@@ -40,6 +40,24 @@ def test_each_operated_kind_ends_at_its_limit_and_gets_no_further_pod(kind, monk
     assert (life.account.ended, job.state, job.pods) == ([job], "Failed", [])
 
 
+def test_a_limit_that_is_removed_while_a_new_scheduler_lacks_the_queues_is_new_when_it_returns(monkeypatch):
+    with closing(FaultyCluster(0, monkeypatch)) as cluster:
+        life = Life(cluster)
+        life.set_limit("lab", "default", "30m")
+        job = life.submit("Job", "a")
+        with life.outage("queues not watched", 10 * MINUTE):
+            life.set_limit("lab", "default", None)
+            cluster.restart_scheduler()
+        life.wait(10 * MINUTE)
+        life.set_limit("lab", "default", "30m")
+        life.wait(55 * MINUTE)
+        assert life.account.ended == []
+        life.wait(10 * MINUTE)
+
+    check(life)
+    assert life.account.ended == [job]
+
+
 @pytest.mark.parametrize("process", ["scheduler", "controllers"])
 @pytest.mark.parametrize("kind", ["Job", "vcjob", "notebook", "JobSet", "RayJob"])
 def test_a_job_ends_at_its_limit_despite_a_crash_after_any_single_write(kind, process, monkeypatch):

@@ -72,6 +72,7 @@ class TimeLimits(Policy):
         self._ledger = ledger.Ledger(cache, self._ledger_was_read)
         self._enforcer = Enforcer(cache, self._ledger)
         self._version = -1
+        self._queues: set[str] = set()  # those of that version
         self._jobs: dict[Job, _Timed] = {}
         self._of_owner: dict[str, dict[Job, None]] = {}  # by uid
         self._changed: dict[Job, dict[Task, None]] = {}  # since the last session, with the pods that have changed
@@ -151,8 +152,9 @@ class TimeLimits(Policy):
 
     def _read_queues(self) -> None:
         """Read the settings of all queues, and note the jobs for which they have changed."""
-        state, before, is_first = self._state, self.times, self._version < 0
-        self._version, self.times = state.global_version, {}
+        state, before = self._state, self.times
+        has_new_queues = self._version < 0 or not self._queues.issuperset(state.queues)
+        self._version, self._queues, self.times = state.global_version, set(state.queues), {}
         if any(key in queue.obj.metadata.annotations for queue in state.queues.values() for key in KEYS):
             for name, queue in state.queues.items():
                 times = before.get(name, _OFF)  # an error must not reset the clocks of running jobs
@@ -168,8 +170,9 @@ class TimeLimits(Policy):
         for name, queue in state.queues.items() if self.times != before else ():
             for job in queue.jobs.values() if self.times.get(name) != before.get(name) else ():
                 self._changed.setdefault(job, {})
-        # An earlier scheduler may have left a record of a limit that is gone, or a pod that is being stopped.
-        for task in list(state.tasks.values()) if is_first or (self.times and not before) else ():
+        # An earlier scheduler may have left a record of a limit that is gone, or a pod that is being stopped. The
+        # record can be judged only once the job's queue is known, which may be long after the start.
+        for task in list(state.tasks.values()) if has_new_queues or (self.times and not before) else ():
             if task.job is not None and task.pod.status.conditions:
                 with state.object_faults.isolate_pod(task):
                     if record_on(task) or stop_reason(task.pod):

@@ -45,7 +45,7 @@ def requirement(name: str) -> Requirement:
     return next(each for each in map(Requirement, project["dependencies"]) if each.name == name)
 
 
-def test_the_versions_of_kubernetes_that_torchx_and_the_kubeflow_sdk_get_are_allowed() -> None:
+def test_the_versions_of_kubernetes_that_other_packages_get_are_allowed() -> None:
     assert list(requirement("kubernetes").specifier.filter(["35.0.0", "36.0.0", "36.0.3"])) == ["35.0.0", "36.0.3"]
 
 

@@ -138,7 +138,7 @@ def test_jobs_and_history_survive_a_refused_upgrade_an_upgrade_and_a_rollback(st
     with pytest.raises(AssertionError, match=TOO_OLD):
         follow("Upgrade with Helm", PREVIOUS_IMAGE)
     with pytest.raises(AssertionError, match=TOO_OLD):
-        helm("upgrade", "vcsched", ROOT / "deploy/chart", "--reuse-values")
+        helm("upgrade", "vcsched", ROOT / "deploy/chart", "--reset-then-reuse-values")
     trains("refused")
     assert containers(OURS, SYSTEM) == old
     assert {each["metadata"]["generation"] for each in get("deployments", namespace=SYSTEM)} == {1}
@@ -181,7 +181,7 @@ def test_without_hooks_an_old_image_says_so_in_its_pods_and_the_running_release_
     install(SMALL, checkout=PREVIOUS, image=PREVIOUS_IMAGE)
     old_leader = leader()
 
-    helm("upgrade", "vcsched", ROOT / "deploy/chart", "--reuse-values", "--no-hooks")
+    helm("upgrade", "vcsched", ROOT / "deploy/chart", "--reset-then-reuse-values", "--no-hooks")
 
     wait(lambda: sum(TOO_OLD in json.dumps(pod["status"]) for pod in live(OURS, SYSTEM)) == 3)
     trains("meanwhile")

@@ -1,6 +1,7 @@
 """A time limit or idle GPUs end the workloads of the real operators for good, and leave their services alone."""
 
 import json
+import time
 from contextlib import suppress
 from functools import partial
 
@@ -94,6 +95,7 @@ def bound_uids(user, prefix=""):
 def mark_idle(user, pods):
     """Write what the history writes. Unlike after a time limit, the scheduler would start replacements."""
     stop = {"type": STOPPED, "status": "True", "reason": "Idle", "message": "it is idle"}
+    time.sleep(1)  # a job that the history finds idle has run for minutes, so a deadline of one second has passed
     for pod in pods:
         with suppress(ApiError):  # an earlier mark may have ended the job already
             user.request("PATCH", pod, {"status": {"conditions": [*pod["status"]["conditions"], stop]}}, "/status")

@@ -1,12 +1,8 @@
 """The cache's start-up options."""
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from vcsched.kube.link import Reference
-
-if TYPE_CHECKING:
-    pass
 
 _UNKNOWN_POD = Reference("Pod", "volcano-system", "", "")
 

@@ -28,7 +28,7 @@ _await() { for _pid; do while _is_alive $_pid; do _tick; done; done; }
 # Waits for a child and sets `_status`. A trap that interrupts this sets `_again`. If its signal came just after the
 # child's end, the shell has forgotten the child and reports 127, so the status of the wait before stands.
 _wait() {
-  _again= _last_status=$_status; ! kill -0 $1 || _last_status=127
+  _again='' _last_status=$_status; ! kill -0 $1 || _last_status=127
   wait $1; _status=$?; [ $_status != 127 ] || _status=${_last_status:-127}
 }
 

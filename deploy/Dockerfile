@@ -11,6 +11,7 @@ ARG BASE=python:3.14-slim
 
 FROM ${BASE} AS build
 WORKDIR /src
+RUN apt-get update && apt-get install --yes --no-install-recommends patchelf
 COPY deploy/requirements.txt deploy/requirements-build.txt ./
 RUN python -m venv --without-pip /opt/vcsched \
     && pip --python /opt/vcsched/bin/python install --no-cache-dir --require-hashes -r requirements.txt \
@@ -32,9 +33,12 @@ COPY examples ./examples
 # -s strips the symbols, which halves the size of the extension.
 RUN VCSCHED_COMPILE=$COMPILE LDFLAGS=-s pip wheel --no-deps --no-build-isolation --wheel-dir /tmp . \
     && pip --python /opt/vcsched/bin/python install --no-deps --no-index /tmp/vcsched-*.whl
+# An init container copies this folder into the pods of scripts.
+RUN cd / && /opt/vcsched/bin/python -m vcsched.runner.bundle /opt/vcsched-runner
 
 FROM ${BASE}
 COPY --from=build /opt/vcsched /opt/vcsched
+COPY --from=build /opt/vcsched-runner /opt/vcsched-runner
 ARG VERSION
 ARG REVISION
 ARG DATE

@@ -6,6 +6,7 @@ resources:
   - request-pods-policy.yaml
   - caller-policy.yaml
   - questions.yaml
+  - runner.yaml
   - certificate.yaml
   - networkpolicy.yaml
   - flowschema.yaml

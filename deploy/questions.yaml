@@ -32,6 +32,7 @@ rules:
     resources: [services/proxy]
     resourceNames: ["https:vcsched-tls:https", "https:vcsched-tls-all:https"]
     verbs: [get, create]
+  - { apiGroups: [""], resources: [podtemplates], resourceNames: [vcsched-runner], verbs: [get] }
   - { apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [vcsched-caller], verbs: [create] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1

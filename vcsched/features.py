@@ -20,6 +20,7 @@ from vcsched.policies.node_health.stranded import StrandedPods
 from vcsched.policies.node_health.tracker import NodeHealth
 from vcsched.policies.protection_limit import DefaultProtectionLimit
 from vcsched.policies.queue_access import QueueAccess
+from vcsched.policies.requeues import Requeues
 from vcsched.policies.time_limits.limits import TimeLimits
 from vcsched.policies.unreadable_limits import UnreadableLimits
 from vcsched.resources.devices.held import HeldDevices
@@ -49,6 +50,7 @@ POLICIES: Final[list[type[Policy]]] = [
     UnreadableLimits,  # before QueueAccess, which lets a running job move only into an open queue
     Dependencies,  # before QueueAccess, which must check a job that has just been let into its queue
     Replacements,  # before ClassQuotas, which charges the oldest jobs first and so needs a replacement's age
+    Requeues,  # as Replacements
     QueueAccess,  # before TimeLimits: a job gets the limit of the queue that it is charged to
     TimeLimits,
     ClassQuotas,

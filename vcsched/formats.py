@@ -5,13 +5,17 @@ A version is raised when an older vcsched would misread the document. Adding key
 
 ANSWER = 1
 DUMP = 1
-HISTORY = 3
+HISTORY = 4
 """The schema of the history's database.
 
 Format 2 adds the readings of GPUs. Format 3 adds earlier queues and labels, the creation times of namespaces, devices
-by resource, and the pods of other schedulers.
+by resource, and the pods of other schedulers. Format 4 adds the last lines and the place of a job's output.
 """
+KEPT_OUTPUT = 1
+"""The annotation that says where a job keeps its output."""
 REPORT = 1
+RUN = 1
+"""The pod condition that counts a job's runs."""
 RUN_TIMES = 1
 """The clocks of jobs under a time limit, in the scheduler's ConfigMap."""
 STOP_NOTE = 1

@@ -28,11 +28,11 @@ os._exit(3)
 """
 
 
-def stopped(script, line="t.sh", shell="sh", program=SAVES):
+def stopped(script, line="t.sh", program=SAVES):
     """Return the exit code after SIGTERM, and what was saved when the container ended."""
     write("t.sh", f"#!/bin/bash\n{script}\n")
     write("saves.py", program)
-    with Submitted(f"--file . -e SAVED={Path.cwd()}/saved {line}").start(0, shell) as process:
+    with Submitted(f"--file . -e SAVED={Path.cwd()}/saved {line}").start() as process:
         assert process.stdout.readline() == "up\n"
         process.terminate()
         result = process.wait(), Path("saved").read_text()

@@ -8,8 +8,9 @@ import pytest
 from click.testing import CliRunner
 
 from vcsched.answers.questions.answers import answers
-from vcsched.cli.client.asking import UnavailableError
 from vcsched.cli.explain import command
+from vcsched.client.errors import NotReadyError
+from vcsched.client.explain import lookup
 from vcsched.conf.duration import age
 from vcsched.daemon.http.asker import Asker
 from vcsched.daemon.http.questions import question_routes
@@ -33,11 +34,12 @@ def explain(world, monkeypatch):
     routes = question_routes(asker.ask, asker.see)
 
     def run(words, between=lambda path, query: None):
-        def ask(daemon, token, path, query):
+        def ask(path, query):
             between(path, query)
             return json.loads(runner.run(routes[path](Asked(query, is_local=True))).body)
 
-        monkeypatch.setattr(command, "ask", ask)
+        for module in command, lookup:
+            monkeypatch.setattr(module, "ask", ask)
         done = CliRunner().invoke(command.explain, [*words.split(), "--daemon=unused"], catch_exceptions=False)
         assert done.exit_code == 0, done.output
         return done.output
@@ -63,7 +65,7 @@ def test_json_is_one_complete_document(explain):
 def test_the_reason_does_not_depend_on_the_trials(explain):
     def fail(path, query):
         if path == "/helps":
-            raise UnavailableError("no leader")
+            raise NotReadyError("no leader")
 
     whole = explain("podgroup/waits")
 

@@ -8,6 +8,7 @@ from click.testing import CliRunner
 
 from vcsched.cli import maintenance, record
 from vcsched.cli.main import main
+from vcsched.client.submit.options import spec_from
 from vcsched.conf.duration import duration_s
 
 
@@ -18,11 +19,11 @@ def parsed(line):
 
 @pytest.mark.parametrize("text", ["36h", "1.5d", "1d12h", "36:00:00", "1-12", "1-12:00", "1-11:59:60", "129600000ms"])
 def test_every_command_reads_every_notation(text, monkeypatch):
-    monkeypatch.setattr(record, "ask", lambda *asked, **_: {"file": asked[3]["seconds"]})
+    monkeypatch.setattr(record, "ask", lambda *asked, **_: {"file": asked[1]["seconds"]})
     start, end = maintenance._window("now", text)
 
-    assert parsed(f"submit --image a --time {text}")["time_s"] == round(end - start) == 129_600
-    assert parsed(f"shell --image a --time {text}")["time_s"] == parsed(f"top --every {text}")["every"] == 129_600
+    assert spec_from({"time": [text]}).time_s == round(end - start) == 129_600
+    assert parsed(f"top --every {text}")["every"] == 129_600
     assert "to 129600 on" in CliRunner().invoke(main, f"record --for {text}").output
 
 

@@ -10,7 +10,7 @@ from tests.support.cli.stage import (
 )
 from tests.support.e2e.controllers import wait
 from tests.support.workloads.operators import indexed, made, template
-from vcsched.cli.client import cluster
+from vcsched.client.access import cluster
 from vcsched.kube import keys
 
 pytestmark = pytest.mark.slow

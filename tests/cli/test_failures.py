@@ -17,8 +17,9 @@ from tests.support.workloads.world import WorkloadWorld
 from vcsched.answers.trials.branch import Branch
 from vcsched.answers.trials.plan import plan
 from vcsched.cli.explain import command as explain
-from vcsched.cli.logs import progress
-from vcsched.cli.submit import options
+from vcsched.client.explain import lookup
+from vcsched.client.logs import progress
+from vcsched.client.submit import values
 from vcsched.kube import keys
 from vcsched.kube.workloads import arrays
 
@@ -66,7 +67,7 @@ def blames(request, monkeypatch):
         trouble = {"sentence": f"it has failed; {said}", "pod": pod, "failedPods": [pod], "failureText": said}
         trouble["beforeFailure"] = "it has failed; "
         answer = {"state": "Failed", "kind": "Job", "name": "default/t", "trouble": trouble, "why": None, "gang": {}}
-        monkeypatch.setattr(explain, "answer_about", lambda *_: answer)
+        monkeypatch.setattr(lookup, "answer_about", lambda *_: answer)
         monkeypatch.setattr(explain.podgroup, "lines", lambda each, *_: explain.podgroup.words.trouble(each))
         return "explain t"
 
@@ -139,7 +140,11 @@ def test_the_members_of_an_array_are_tasks_with_their_numbers(run, blames):
 @pytest.mark.slow
 @pytest.mark.parametrize(("code", "is_kept"), [(1, True), (126, False)])
 def test_output_is_not_said_to_be_kept_if_its_file_may_be_unwritable(run, code, is_kept):
-    done = run("submit --image a --name t -f", (job("0", {progress.LOG_FILE: "/d/t.log"}), failed(code)))
+    kept = job("0")
+    place = '{"formatVersion":1,"claims":{"/d":"d"},"logFile":"/d/t.log"}'
+    kept["spec"]["template"].setdefault("metadata", {}).setdefault("annotations", {})[keys.KEPT_OUTPUT] = place
+
+    done = run("submit --image a --name t -f", (kept, failed(code)))
 
     assert ("all output is kept" in done.stderr, "/d/t.log" in done.stderr) == (is_kept, True)
 
@@ -163,7 +168,7 @@ def test_all_commands_list_the_failed_tasks_as_submit_takes_them(run, blames, in
         said = run(line, (array, failed(1), ended(0), failed(7))).output
 
         (listed,) = re.findall(r"failed tasks: --array (\S+)", said)
-        assert options.array(None, None, listed).numbers == tasks
+        assert values.array(listed).numbers == tasks
         assert "task 2 failed (exit code 7)" in said
 
 
@@ -195,7 +200,7 @@ def test_following_says_when_a_container_is_restarted(run):
 
 @pytest.mark.parametrize("flag", ["", "--dry-run"])
 def test_submit_after_a_failed_job_advises_an_option(run, monkeypatch, flag):
-    def ask(daemon, token, route, query, body):
+    def ask(route, query, body):
         world = WorkloadWorld()
         world.nodes(1, cpu=4)
         failed = {"conditions": [{"type": "Failed", "status": "True"}]}
@@ -205,9 +210,9 @@ def test_submit_after_a_failed_job_advises_an_option(run, monkeypatch, flag):
         world.session()
         return Branch(partial(plan, world.cache, world.scheduler, query | {"manifest": body})).answer(60.0)
 
-    for module in ("checks", "command"):
-        monkeypatch.setattr(f"vcsched.cli.submit.{module}.ask", ask)
-    monkeypatch.setattr("vcsched.cli.submit.command.job_lines", lambda *_: [])
+    for module in ("client.submit.checks", "cli.submit.dry_run"):
+        monkeypatch.setattr(f"vcsched.{module}.ask", ask)
+    monkeypatch.setattr("vcsched.cli.submit.dry_run.job_lines", lambda *_: [])
 
     said = run(f"submit --image a --after job/a {flag}", ("",)).stderr
 

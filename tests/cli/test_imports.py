@@ -13,7 +13,7 @@ def imported_by(modules: str) -> set[str]:
 
 @pytest.mark.slow
 def test_a_question_to_the_leader_needs_no_large_package() -> None:
-    imported = imported_by("vcsched.cli.main, vcsched.cli.jobs, vcsched.cli.client.leader")
+    imported = imported_by("vcsched.cli.main, vcsched.cli.jobs, vcsched.client.access.leader")
     assert not imported & {"aiohttp", "kubernetes", "numpy", "rich", "sqlalchemy", "tenacity"}
 
 

@@ -15,11 +15,11 @@ from click.testing import CliRunner
 from tests.cli.issued_token import ISSUED
 from tests.support.cli.stage import nothing_else, serve, stage
 from tests.support.workloads.operators import definition, made, samples
-from vcsched.cli.client import asking, failover, leader
-from vcsched.cli.client.page_proxy import PageProxy
+from vcsched.cli.common.page_proxy import PageProxy
+from vcsched.cli.common.targets import target
 from vcsched.cli.main import _COMMANDS, main
-from vcsched.cli.workloads import deferral
-from vcsched.cli.workloads.targets import target
+from vcsched.client.access import asking, failover, leader
+from vcsched.client.workloads import deferral
 from vcsched.kube import keys
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.rules.selectors import compile_label_selector
@@ -110,7 +110,7 @@ def test_when_calls_a_job_by_its_own_name(stage):
     ],
 )
 def test_explain_and_when_take_names_as_kubectl_writes_them(words, kind):
-    assert target(words.split(), "team", "", is_listing=False)[:2] == (kind, "team/a")
+    assert target(words.split(), "team", is_listing=False)[:2] == (kind, "team/a")
 
 
 @pytest.mark.slow

@@ -17,8 +17,9 @@ from tests.support.cli.stage import (
 from tests.support.workloads.operators import definition, made, pod, template
 from tests.support.workloads.replay import CAPTURED
 from vcsched.cli.explain import command as explain
-from vcsched.cli.logs import probes, progress, streams
 from vcsched.cli.main import main
+from vcsched.client.explain import lookup
+from vcsched.client.logs import probes, progress, streams
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
@@ -274,18 +275,21 @@ def test_the_deleted_pods_of_a_vcjob_are_named_with_its_end(serve, tmp_path, pha
 
 @pytest.mark.parametrize(("uid", "end"), [("u", "last lines of rank 1:\n  t-1\n  \\u001b[2J\n"), ("earlier", "")])
 def test_explain_shows_the_last_lines_of_the_rank_that_failed_first(run, monkeypatch, uid, end):
-    job = {"state": "Failed", "kind": "Job", "namespace": "default", "name": "t", "uid": uid}
+    job = {"state": "Failed", "kind": "Job", "namespace": "default", "name": "t", "uid": uid, "submitted": 0}
     monkeypatch.setattr(explain, "find_timeline", lambda *_: {"job": job})
-    monkeypatch.setattr(explain, "show_timeline", lambda *_: None)
+    monkeypatch.setattr(explain, "timeline_lines", lambda *_: ["-"])
+    monkeypatch.setattr(explain, "warn_of_gaps", lambda *_: None)
     pods = [ended(1), ended(1), ended(1)]
     for each, second in zip(pods, "534", strict=True):
         each["containerStatuses"][0]["state"]["terminated"]["finishedAt"] = f"2026-01-01T00:00:0{second}Z"
 
-    assert run("explain t --history", ("Failed", *pods), log=lambda pod, _: f"1%\r{pod}\n\x1b[2J\n").output == end
+    assert (
+        run("explain t --history", ("Failed", *pods), log=lambda pod, _: f"1%\r{pod}\n\x1b[2J\n").output == f"-\n{end}"
+    )
 
 
 def test_explain_shows_the_last_lines_while_the_other_ranks_terminate(run, monkeypatch):
-    monkeypatch.setattr(explain, "answer_about", lambda *_: {"state": "Failed", "kind": "Job", "name": "default/t"})
+    monkeypatch.setattr(lookup, "answer_about", lambda *_: {"state": "Failed", "kind": "Job", "name": "default/t"})
     monkeypatch.setattr(explain, "show", lambda *_: None)
 
     done = run("explain t", ("FailureTarget", RUNS, ended(7)), log=lambda pod, _: pod)
@@ -412,11 +416,12 @@ def test_logs_has_exactly_the_pods_that_an_operator_made_for_a_job(
     ("line", "end", "status"), [("logs t", "", 1), ("explain t", "", 0), ("explain t --history", "Failed", 0)]
 )
 def test_the_error_of_a_container_that_could_not_start_is_shown(run, monkeypatch, line, end, status):
-    job = {"state": "Failed", "kind": "Job", "namespace": "default", "name": "t", "uid": "u"}
+    job = {"state": "Failed", "kind": "Job", "namespace": "default", "name": "t", "uid": "u", "submitted": 0}
     monkeypatch.setattr(explain, "find_timeline", lambda *_: {"job": job})
-    monkeypatch.setattr(explain, "show_timeline", lambda *_: None)
+    monkeypatch.setattr(explain, "timeline_lines", lambda *_: ["-"])
+    monkeypatch.setattr(explain, "warn_of_gaps", lambda *_: None)
     retrying = {"state": "Failing", "kind": "Job", "name": "default/t"}
-    monkeypatch.setattr(explain, "answer_about", lambda *_: retrying)
+    monkeypatch.setattr(lookup, "answer_about", lambda *_: retrying)
     monkeypatch.setattr(explain, "show", lambda *_: None)
     failed = ended(128)
     failed["containerStatuses"][0]["state"]["terminated"] |= {"reason": "StartError", "message": "no ./trian.sh"}

@@ -2,6 +2,7 @@
 
 import shutil
 import signal
+from contextlib import nullcontext
 
 import click
 import pytest
@@ -19,7 +20,7 @@ from vcsched.simulator.world import World
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "is_fenced"),
-    [("--volume d:/d python a.py", True), ("--volume d:/d --force-delete solver", False), ("python a.py", False)],
+    [("--volume d:/d python a.py", True), ("--volume d:/d --force-delete", False), ("python a.py", False)],
 )
 def test_cancel_names_the_job_to_submit_again_only_if_a_fence_would_stop_the_old_pod(tmp_path, line, is_fenced):
     with ApiServer([*World().objects(), Submitted(line).job]) as server:
@@ -38,13 +39,14 @@ def test_cancel_names_the_job_to_submit_again_only_if_a_fence_would_stop_the_old
 def test_the_pod_of_a_shell_has_no_fence_and_is_not_force_deleted(monkeypatch, flags):
     templates = []
 
-    def create(objects, _):
-        templates.append(objects[0]["spec"]["template"])
+    def create(prepared, _):
+        templates.append(prepared.job["spec"]["template"])
         raise click.Abort
 
     monkeypatch.setattr(shutil, "which", lambda name: name)
     monkeypatch.setattr(signal, "signal", lambda *_: None)
     monkeypatch.setattr(shell, "create", create)
+    monkeypatch.setattr(shell, "connected", nullcontext)
 
     CliRunner().invoke(main, ["shell", "--image=a", *flags])
 

@@ -8,8 +8,8 @@ import pytest
 
 from tests.cli.issued_token import ISSUED
 from tests.support.cli.stage import serve  # noqa: F401
-from vcsched.cli.client.page_proxy import PageProxy
-from vcsched.cli.client.service_proxy import ServiceProxy
+from vcsched.cli.common.page_proxy import PageProxy
+from vcsched.client.access.service_proxy import ServiceProxy
 from vcsched.kube import keys
 from vcsched.kube.http.login import Login
 from vcsched.simulator.cluster import kubeconfig

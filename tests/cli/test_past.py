@@ -15,7 +15,7 @@ from tests.support.history.served import served
 from tests.support.workloads.operators import indexed, made
 from vcsched.answers.questions.schema import Estimate, Reason
 from vcsched.cli.main import main
-from vcsched.cli.past import questions
+from vcsched.client.past import questions
 from vcsched.history.answers import JobPage
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World

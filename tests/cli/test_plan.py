@@ -12,8 +12,8 @@ from vcsched.answers.trials import plan as trial
 from vcsched.answers.trials.branch import Branch, UnusableError
 from vcsched.answers.trials.workloads import CONTROLLERS
 from vcsched.cli.check_conf import check_conf
-from vcsched.cli.client.asking import WrongUseError
 from vcsched.cli.plan import job_lines, plan
+from vcsched.client.errors import InvalidError
 from vcsched.kube.workloads.kinds import BY_KIND
 
 pytestmark = pytest.mark.slow
@@ -27,12 +27,12 @@ def run(world, monkeypatch):
     world.nodes(2, cpu=4)
     world.session()
 
-    def ask(daemon, token, path, query, body=""):
+    def ask(path, query, body=""):
         args = {**query, "configuration" if "what" in query else "manifest": body} if body else query
         try:
             return Branch(partial(trial.plan, world.cache, world.scheduler, args)).answer(120.0)
         except UnusableError as error:
-            raise WrongUseError(str(error)) from None
+            raise InvalidError(str(error)) from None
 
     def invoke(*arguments, objects=()):
         given = [*map(str, arguments)] or ["-f", "-"]

@@ -5,7 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from vcsched.cli.client.polling import poll, poll_async
+from vcsched.client.polling import poll, poll_async
 
 
 def on_a_loop(look, *times, **conditions):

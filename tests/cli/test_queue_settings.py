@@ -11,7 +11,8 @@ from tests.support.mixed_gpus import Mixed
 from vcsched.answers.questions.queue import queue
 from vcsched.answers.questions.queues import queues
 from vcsched.cli.main import main
-from vcsched.cli.submit import command, creation
+from vcsched.cli.submit import dry_run
+from vcsched.client.submit import submission
 from vcsched.kube import keys
 from vcsched.model.queue_times import KEYS
 from vcsched.simulator.cluster import ApiServer
@@ -122,7 +123,7 @@ def test_a_submitted_job_waits_at_the_cap_until_that_is_removed(run):
 
 def test_submit_judges_the_cap_of_its_caller(run, monkeypatch):
     def submit(user, flags):
-        for module in creation, command:
+        for module in submission, dry_run:
             monkeypatch.setattr(module, "user_of", lambda _: user)
         return run(f"submit --image i -q shared --gpus 1 {flags}")
 

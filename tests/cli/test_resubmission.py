@@ -11,20 +11,19 @@ from types import SimpleNamespace
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from tests.cli.shells import SHELLS
 from tests.cli.writers import KILLED, data, records, running, stopped  # noqa: F401
 from tests.support.cli.stage import (
     Stage,
     nothing_else,  # noqa: F401
 )
 from tests.support.workloads.operators import made, pod, template
-from vcsched.cli.client.cluster import connected
-from vcsched.cli.submit import policies, resubmission
 from vcsched.client import Client, RefusedError
+from vcsched.client.access.cluster import connected
+from vcsched.client.submit import policies, resubmission
 from vcsched.kube import keys
 from vcsched.kube.http.login import Login
 from vcsched.simulator.cluster import ApiServer
-from vcsched.simulator.world import World
+from vcsched.simulator.world import World, with_runner
 
 pytestmark = pytest.mark.slow
 
@@ -35,7 +34,7 @@ def stage(tmp_path, monkeypatch):
     monkeypatch.setattr(resubmission, "STOP_S", 0)
     monkeypatch.setattr(policies, "CREATION_S", 0)
     old = pod("run-0-old", template(nodeName="cut-off"), labels={keys.BATCH_JOB_NAME: "run"})
-    with ApiServer([*World().objects(), old | {"status": {"phase": "Running"}}]) as server:
+    with ApiServer([*World().objects(), *with_runner(), old | {"status": {"phase": "Running"}}]) as server:
         server.delete("pods", "run-0-old")
         yield Stage(server, tmp_path)
 
@@ -200,13 +199,12 @@ def runnable(job):
     return result
 
 
-@SHELLS
 @pytest.mark.parametrize("again", ["", "--name OLD"])
-def test_a_job_without_a_name_that_is_submitted_again_stops_its_force_deleted_pod(stage, submit_at, data, shell, again):
+def test_a_job_without_a_name_that_is_submitted_again_stops_its_force_deleted_pod(stage, submit_at, data, again):
     cancel(stage, first := submit_at(0))
     second = submit_at(2, again.replace("OLD", first["metadata"]["name"]))
 
-    with running(runnable(first), "old", shell) as (old, _), running(runnable(second), "new", shell) as (new, _):
+    with running(runnable(first), "old") as (old, _), running(runnable(second), "new") as (new, _):
         assert stopped(new) == 143
         assert stopped(old) == KILLED
 
@@ -252,7 +250,7 @@ def test_identical_jobs_run_side_by_side_in_any_order_and_leave_no_record(submit
 def test_a_job_does_not_wait_for_a_later_identical_one_that_has_started_first(submit_at, data):
     first, second = submit_at(0), submit_at(5)
 
-    with running(runnable(second), "later"), runnable(first).start(0, "sh", pod="earlier") as container:
+    with running(runnable(second), "later"), runnable(first).start(pod="earlier") as container:
         line = container.stdout.readline()
         stopped(container)
 

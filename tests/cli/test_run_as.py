@@ -7,16 +7,13 @@ from types import SimpleNamespace
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from vcsched.cli.logs.progress import Progress
-from vcsched.cli.submit import command, launcher
-from vcsched.cli.workloads.finding import Found
+from vcsched.cli.submit import dry_run
 from vcsched.kube import keys
-from vcsched.kube.workloads.kinds import JOB
 
 CACHES = """#!/bin/sh
 mkdir "${HOME:?}/.cache" && python3 -c 'import getpass; print(getpass.getuser())'
 """
-UNPRIVILEGED = "sh" if os.getuid() else "setpriv --bounding-set=-dac_override --inh-caps=-all sh"
+UNPRIVILEGED = "" if os.getuid() else "setpriv --bounding-set=-dac_override --inh-caps=-all"
 
 
 @pytest.fixture(params=["--run-as 1234", ""], ids=["option", "restricted namespace"])
@@ -24,9 +21,9 @@ def as_user(request, monkeypatch):
     if not request.param:
         namespace = {"metadata": {"labels": {keys.POD_SECURITY_LEVEL: "restricted"}}}
         cluster = SimpleNamespace(find=lambda _: namespace, request=lambda *_: {})  # it does not name the caller
-        monkeypatch.setattr(command, "connected", lambda: nullcontext(cluster))
+        monkeypatch.setattr(dry_run, "connected", lambda: nullcontext(cluster))
     write("t.sh", CACHES)
-    return lambda line: Submitted(f"{request.param} {line}")
+    return lambda line: Submitted(f"--runner-image ours {request.param} {line}")
 
 
 @pytest.mark.slow
@@ -94,5 +91,13 @@ def test_the_submit_directory_and_a_shell_are_where_the_script_starts(as_user, t
     job = as_user("t.sh")
 
     assert job.run(0, UNPRIVILEGED) == ("hi\n", 0)
-    job.container["command"] = launcher.session(Progress(None, Found(JOB, None, job.job)), ("cat", "result"))
+    job.container["command"] = ["/vcsched/.runner/enter", "cat", "result"]
     assert job.run(0, UNPRIVILEGED, in_last_pod=True) == ("hi\n", 0)
+
+
+def test_the_init_container_has_the_user_and_the_amounts_of_the_job_but_no_gpu(as_user):
+    job = as_user("--cpu 2 --memory 1Gi --memory-limit 2Gi --gpus 1 t.sh")
+    (init,) = job.pod["initContainers"]
+
+    assert init["securityContext"] == job.container["securityContext"]
+    assert init["resources"] == {"requests": {"cpu": "2", "memory": "1Gi"}, "limits": {"memory": "2Gi"}}

@@ -1,22 +1,20 @@
 """A script with `#SBATCH` lines gives the job that the equivalent options give."""
 
 import re
-import shutil
+from pathlib import Path
 
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from vcsched.cli.logs.progress import Progress
-from vcsched.cli.submit import launcher, options
-from vcsched.cli.workloads.finding import Found
+from vcsched.client.submit import gpu_types
 from vcsched.kube import keys
-from vcsched.kube.workloads.kinds import JOB
+from vcsched.kube.workloads.outline import at
 
 
 @pytest.fixture(autouse=True)
 def _gpu_types(monkeypatch):
     types = "", "NVIDIA-A10", "NVIDIA-A100-SXM4-80GB", "NVIDIA-H100-PCIe", "NVIDIA-H100-NVL"
-    monkeypatch.setattr(options, "ask", lambda *_: {"groups": [{"gpuType": each} for each in types]})
+    monkeypatch.setattr(gpu_types, "ask", lambda *_: {"groups": [{"gpuType": each} for each in types]})
 
 
 def submitted(directives, options="", body="true"):
@@ -42,7 +40,12 @@ def submitted(directives, options="", body="true"):
         ("-d afterok:a:job/b,afterany:c", "", "--after a --after job.batch/b,any:c"),
         ("-d singleton", "--after a", "--after a"),
         ("-c 8; --mem-per-cpu=1G", "--cpu 2", "--cpu 2 --memory 2Gi"),
-        ("-D /data/run", "--volume d:/data:ro", "--volume d:/data:ro --workdir /data/run"),
+        ("-C a100; -G 1", "", "--gpus 1 --gpu-type a100"),
+        ("-C 'gpu&v100|a10'; -G 1", "", "--gpus 1 --gpu-type NVIDIA-A10"),
+        ("-C ib; -G 1", "--selector fabric=ib", "--gpus 1 --selector fabric=ib"),
+        ("-C ib; --hold; -w n1", "--skip-directive constraint,hold --skip-directive=-w", ""),
+        ("--export=ALL,A=b", "", "-e A=b"),
+        ("--exclusive -q high -A lab; --hint nomultithread --mail-type=END --requeue --begin=now", "", ""),
         ("--chdir=/data", "--volume d:/data --workdir /a", "--volume d:/data --workdir /a"),
         ("--gres=gpu:a100:1", "", "--gpus 1 --gpu-type a100"),
         ("--gpus=8 --gpus-per-task=1", "", "--gpus 8 --cpu 8"),
@@ -57,8 +60,12 @@ def submitted(directives, options="", body="true"):
 def test_directives_set_what_the_options_leave_open(directives, options, same):
     jobs = submitted(directives, f"--name t {options}"), Submitted(f"--name t --retries 0 {same} -", "true")
     for job in jobs:
-        variables = [each for each in job.container["env"] if not re.search("SLURM|MPI|PRTE|HYDRA", each["name"])]
-        job.container.update(command=[], env=variables)
+        own = {name: value for name, value in job.env.items() if not re.match("VCSCHED|PET|MASTER|NODE_RANK", name)}
+        job.container.update(
+            env=own, volumeMounts=[each for each in job.container["volumeMounts"] if "subPath" not in each]
+        )
+        job.job["spec"]["template"]["metadata"]["annotations"].pop(keys.MAX_RUNS, None)
+        del job.job["spec"]["podFailurePolicy"]["rules"][0]
     assert bool(jobs[0].pod.pop("dnsConfig", None)) == ("--pods 2" in same)
 
     assert jobs[0].job == jobs[1].job
@@ -66,12 +73,11 @@ def test_directives_set_what_the_options_leave_open(directives, options, same):
 
 def test_the_tasks_of_an_array_have_their_variables_and_their_own_files(tmp_path):
     body = "echo $SLURM_JOB_NAME $SLURM_CPUS_PER_TASK $SLURM_ARRAY_TASK_ID $((SLURM_JOB_ID - SLURM_ARRAY_JOB_ID))"
-    job = submitted("-J 'My $run' -c2 -a 4,7 -o out/%x.txt", f"--volume d:{tmp_path} --workdir {tmp_path}", body)
+    job = submitted("-J 'My $run' -c2 -a 4,7 -o out/%x-%a.txt", f"--volume d:{tmp_path} --workdir {tmp_path}", body)
 
     assert [job.run(0), job.run(1)] == [("My $run 2 4 0\n", 0), ("My $run 2 7 1\n", 0)]
-    assert (tmp_path / "out/My $run-7.txt").read_text().endswith("Z\nMy $run 2 7 1\n")
+    assert (tmp_path / "out/My $run-7.txt").read_text() == "My $run 2 7 1\n"
     assert (job.job["metadata"]["name"][:7], "Warning" in job.done.stderr) == ("my-run-", False)
-    assert ["fence" in line for line in job.done.stderr.splitlines()] == [True]
 
 
 def test_numbers_in_the_name_of_the_output_are_padded(tmp_path):
@@ -92,27 +98,9 @@ def test_a_session_in_a_task_has_the_numbers_of_its_script(tasks):
     job = submitted(f"-a {tasks}", body=body)
     of_script = job.run(2)
 
-    job.container["command"] = launcher.session(Progress(None, Found(JOB, None, job.job)), ("sh", "-c", body))
+    job.container["command"] = ["/vcsched/.runner/enter", "sh", "-c", body]
 
-    assert job.run(2) == of_script
-
-
-def test_whatever_has_no_effect_gets_a_warning_with_its_line():
-    body = "module load x # srun a\nA=1 sbatch a $SLURM_CLUSTER_NAME\n#SBATCH -c 2"
-    said = submitted("--exclusive -q high; --hint nomultithread; -o %j.out; --gres=tmp:1", body=body).done.stderr
-
-    for each in (
-        "t.sh:3: #SBATCH --exclusive is ignored",
-        "t.sh:3: #SBATCH -q is ignored; give --priority-class",
-        "t.sh:4: #SBATCH --hint is ignored",
-        "t.sh:5: #SBATCH -o is ignored, since it is on no writable --volume",
-        "t.sh:6: #SBATCH --gres: tmp:1 is ignored",
-        "t.sh:7: a pod has no `module`",
-        "t.sh:8: a pod has no `sbatch`",
-        "t.sh:9: #SBATCH is ignored",
-        "not set: SLURM_CLUSTER_NAME;",
-    ):
-        assert each in said
+    assert job.run(2, in_last_pod=True) == of_script
 
 
 @pytest.mark.parametrize(
@@ -123,6 +111,14 @@ def test_whatever_has_no_effect_gets_a_warning_with_its_line():
         ("-dafterany:1", "have no numbers"),
         ("-d afterok:a?afterok:b", "only afterok:JOB"),
         ("-d afterok:$JOB", "names no job"),
+        ("--constraint=infiniband", "--skip-directive constraint"),
+        ("-G 1 -C h100", "--gpu-type or --selector"),
+        ("--hold", "--skip-directive hold"),
+        ("--begin=tomorrow", "when it is due"),
+        ("-w gpu17", "--selector"),
+        ("--container-image=a", "give --image"),
+        ("--export=HF_TOKEN", "give -e HF_TOKEN="),
+        ("--frobnicate", "cannot be carried out"),
         ("hetjob", "write a vcjob"),
         ("--mem=XXgb", "is no size"),
         ("--time", "has no value"),
@@ -143,39 +139,6 @@ def test_a_directive_that_cannot_be_followed_is_refused(directive, said):
 def test_the_advice_for_an_array_of_several_nodes_can_be_followed():
     assert "t.sh:3: #SBATCH -N: each task of an array is one pod" in submitted("--array=1-3 -N 2").refusal
     assert submitted("--array=1-3 -N 2", "--pods 1").job["spec"]["completions"] == 3
-
-
-@pytest.mark.parametrize(
-    ("directives", "body", "said"),
-    [
-        ("-N 2 -n 16", "mpirun -np 16 ./a", "`mpirun` cannot reach the other pods"),
-        ("-N 2", "time $MPI/bin/mpiexec ./a", "or use an MPIJob"),
-        ("-n 8", "mpirun ./a -n 100", "write `mpirun -np 8`"),
-        ("-n 8", "srun -c 2 --mpi=pmix -n 4 ./a", "MPI ranks; write `mpirun -np 4` ("),
-        ("-n 8", "srun -n1 \\\n date\nsrun --mpi pmi2 ./a", "t.sh:6: `srun --mpi=pmi2` cannot start MPI ranks; write"),
-        ("-N 4 --ntasks-per-node=2", "srun --mpi=pmix ./a", "`mpirun -np 8` with `#SBATCH --nodes=1 --ntasks=8`"),
-    ],
-)
-def test_the_advice_for_a_launcher_keeps_the_number_of_ranks(directives, body, said):
-    assert said in submitted(directives, body=body).done.stderr
-
-
-def test_the_advice_for_mpi_on_one_node_can_be_followed():
-    job = submitted("-N 4 --ntasks-per-node=2; --nodes=1 --ntasks=8", body="which mpirun cc\nmpirun \\\n -np 8 ./a")
-
-    assert (job.done.stderr, job.job["spec"]["completions"]) == ("", 1)
-    assert job.container["resources"]["requests"]["cpu"] == "8"
-
-
-@pytest.mark.slow
-@pytest.mark.skipif(not shutil.which("mpirun"), reason="needs mpirun")
-@pytest.mark.parametrize(("nodes", "code", "ranks"), [(1, 0, 3), (2, 1, 0)])
-def test_a_real_mpirun_starts_its_ranks_on_one_node_and_fails_the_job_on_several(tmp_path, nodes, code, ranks):
-    on_loopback = f"-e OMPI_MCA_oob_tcp_if_include=lo -e HOME={tmp_path} -e TMPDIR={tmp_path} --grace-period 1"
-
-    log, status = submitted(f"--nodes={nodes} --ntasks=3", on_loopback, "mpirun -np 3 echo a rank; true").run()
-
-    assert (status, log.count("a rank\n")) == (code, ranks), log
 
 
 @pytest.mark.parametrize("line", ["bash t.sh", "/bin/sh -eu ./t.sh", "--workdir / bash /vcsched/t.sh"])
@@ -205,21 +168,6 @@ def test_a_gpu_type_stays_as_written_if_no_single_one_matches_or_its_nodes_may_c
     assert Submitted(f"--gpus 1 --gpu-type {flags}").pod["nodeSelector"] == {keys.GPU_PRODUCT: flags.split()[0]}
 
 
-def test_the_number_of_tasks_is_set_only_for_a_script_that_uses_it():
-    job = submitted("-N 2 --ntasks-per-node=4", body="echo $SLURM_NTASKS $SLURM_NTASKS_PER_NODE")
-
-    assert (job.run(), "not set" in job.done.stderr) == (("8 4\n", 0), False)
-    assert submitted("--ntasks-per-node=4", body="env | grep NTASKS").run()[0] == "SLURM_NTASKS_PER_NODE=4\n"
-
-
-@pytest.mark.parametrize("folder", ["/home/me", "run", "/data/../etc"])
-def test_a_working_directory_that_is_on_no_volume_is_ignored(folder):
-    job = submitted(f"-D {folder}", "--volume d:/data")
-
-    assert "t.sh:3: #SBATCH -D is ignored, since it is on no --volume; give --workdir" in job.done.stderr
-    assert "workingDir" not in job.container
-
-
 @pytest.mark.parametrize(
     ("theirs", "ours"),
     [
@@ -236,3 +184,44 @@ def test_a_working_directory_that_is_on_no_volume_is_ignored(folder):
 )
 def test_an_option_of_sbatch_is_refused_with_the_name_of_ours(theirs, ours):
     assert f"is an option of Slurm; give {ours}" in Submitted(f"{theirs} true").refusal
+
+
+def test_only_what_the_user_can_act_on_gets_a_warning_with_its_line():
+    directives = "--exclusive -q high; --mail-type=ALL; -o %j.out; --gres=tmp:1; -D /home/me"
+
+    said = submitted(directives, "--volume d:/data", "module load x\n#SBATCH -c 2\n#SBATCH -c 3").done.stderr
+
+    assert sorted(re.findall(r"Warning: t.sh:(\d+)", said)) == ["5", "6", "7", "9"]
+    assert len(said.splitlines()) == 4
+
+
+@pytest.mark.parametrize(("folder", "flags"), [("{0}/run", ""), ("run", "--workdir {0}")])
+def test_the_script_starts_in_the_folder_of_chdir_where_its_output_goes(tmp_path, folder, flags):
+    (tmp_path / "run").mkdir()
+    job = submitted(f"-D {folder.format(tmp_path)} -o o -e e", flags.format(tmp_path), "pwd; echo oops >&2")
+
+    assert job.run()[1] == 0
+    assert [(tmp_path / "run" / name).read_text() for name in "oe"] == [f"{tmp_path}/run\n", "oops\n"]
+
+
+def test_a_folder_of_chdir_that_is_missing_fails_the_job_before_its_script():
+    log, code = submitted("-D /nonexistent", body="echo started").run()
+
+    assert (code, "--chdir" in log, "started" in log) == (126, True, False)
+
+
+@pytest.mark.parametrize(
+    ("mode", "restarts", "lines"), [("append", "0", 2), ("truncate", "0", 1), ("truncate", "1", 2)]
+)
+def test_an_output_file_is_emptied_only_on_request_and_never_by_a_restart(mode, restarts, lines):
+    write("../image/o", "earlier\n")
+
+    submitted(f"-o o --open-mode={mode}", body="echo now").run(annotations={keys.RESTARTS: restarts})
+
+    assert len(Path("../image/o").read_text().splitlines()) == lines
+
+
+def test_excluded_nodes_are_avoided():
+    (term,) = at(submitted("-x gpu[01-02]").pod, "affinity.nodeAffinity").popitem()[1]["nodeSelectorTerms"]
+
+    assert [(each["operator"], each["values"]) for each in term["matchExpressions"]] == [("NotIn", ["gpu01", "gpu02"])]

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from vcsched.cli.submit.script import take_script
+from vcsched.client.submit.script import take_script
 
 SCRIPT = '#!/bin/sh\necho "$(echo ü) $NODE_RANK" \'$$ %s\' "$@"; exit 7\n'
 
@@ -40,7 +40,7 @@ def test_without_a_command_a_redirected_script_is_read_but_not_the_list_of_a_loo
     write("input", text)
     with Path("input").open() as file:
         monkeypatch.setattr(sys, "stdin", file)
-        script = take_script({"command": (), "script": None})
+        script, _ = take_script((), "", (), "", may_read_input=True)
 
         assert (script and script.text, os.read(file.fileno(), 99).decode()) == (None if left else SCRIPT, left)
 
@@ -51,13 +51,17 @@ def test_other_commands_are_not_sent_as_scripts(line):
     job = Submitted(line, "echo 1")
 
     words = job.container["command"]
-    assert words[words.index("vcsched") + 1 :] == line.split()
+    assert (words[-len(line.split()) :], "VCSCHED_SCRIPT" in job.env) == (line.split(), False)
     assert ("add --file t.py" in job.done.stderr) == ("t.py" in line)
 
 
-@pytest.mark.parametrize("line", ["solver --fast", "/app/server", "env python t.py"])
-def test_a_command_whose_image_may_have_no_shell_stays_as_it_is(line):
-    assert Submitted(line).container["command"] == line.split()
+@pytest.mark.parametrize("line", ["solver --fast", "/app/server", "python t.py", "torchrun t.py"])
+@pytest.mark.parametrize("flags", ["", "--pods 2", "--array 3", "--volume d:/d:ro"])
+def test_a_plain_command_needs_no_runner_and_is_not_the_first_process(flags, line):
+    job = Submitted(f"{flags} {line}")
+
+    assert (job.container["command"], "initContainers" in job.pod) == (line.split(), False)
+    assert job.pod["shareProcessNamespace"]
 
 
 @pytest.mark.parametrize("tool", ["torchrun", "accelerate", "deepspeed"])
@@ -67,13 +71,6 @@ def test_a_tool_starts_from_a_folder_that_has_no_python(tmp_path, tool, line):
     write(folder / tool, "#!/bin/sh\necho $1", 0o755)
 
     assert Submitted(f"{line.format(folder, tool)} ran").run() == ("ran\n", 0)
-
-
-@pytest.mark.parametrize("folder", ["", "/opt/conda/bin/", "/opt/venv/bin/", ".venv/bin/", "/miniforge3/envs/a/bin/"])
-def test_a_tool_on_the_path_or_in_a_python_environment_is_supervised(folder):
-    words = Submitted(f"{folder}torchrun a.py").container["command"]
-
-    assert (words[0], words[-2:]) == (f"{folder}python3", [f"{folder}torchrun", "a.py"])
 
 
 def test_a_script_of_the_image_starts_with_a_path_that_has_no_shell(tmp_path):
@@ -98,7 +95,9 @@ def test_a_missing_interpreter_is_named():
 def test_files_keep_their_paths_and_contents_and_hidden_ones_stay_at_home():
     write("src/weights", random.Random(1).randbytes(250_000))
     write(
-        "src/bin/tool", f"#!/bin/sh\ncmp src/weights {Path.cwd()}/src/weights; env | grep FILES; find . -type f", 0o700
+        "src/bin/tool",
+        f"#!/bin/sh\ncmp src/weights {Path.cwd()}/src/weights; env | grep FILES; find . -type f ! -path './.run*'",
+        0o700,
     )
     for name in ("src/.env", "src/__pycache__/a", ".named", "../outside"):
         write(name, "")
@@ -158,6 +157,8 @@ def test_a_list_that_no_pod_could_start_with_is_refused():
         ("t.sh", 'train --token "$HF_TOKEN"', "", True),
         ("t.sh", "export HF_TOKEN=${HF_TOKEN:-none}", "", True),
         ("t.sh", "srun bash -c 'echo $HF_TOKEN'", "--secret keys", True),
+        ("t.sh", 'echo "run #1 $((1 << 3))"; echo $HF_TOKEN', "", True),
+        ("t.sh", "read -r HF_TOKEN <f; echo $HF_TOKEN", "", False),
         ("t.py", "import os; print(os.environ['HF_TOKEN'])", "", True),
         ("t.sh", "echo $HF_TOKEN", "-e HF_TOKEN=a", False),
         ("t.sh", "HF_TOKEN=a; echo $HF_TOKEN", "", False),
@@ -258,3 +259,11 @@ def test_the_path_that_the_warning_gives_finds_the_file_from_another_directory(t
     path = Submitted(f"{line} src/a.py").done.stderr.split()[-1]
 
     assert Submitted(f"{line} {path}").run() == ("1\n", 0)
+
+
+def test_a_dry_run_of_a_script_fits_two_screens_and_shows_the_script_as_it_is():
+    write("t.sh", "#!/bin/bash\n#SBATCH -N2 --gres=gpu:8 -t 60 --signal=B:USR1\nsrun python train.py --out $OUT\n")
+
+    printed = Submitted("--volume d:/data --workdir /data t.sh").done.stdout
+
+    assert (len(printed.splitlines()) <= 100, "  srun python train.py --out $OUT\n" in printed) == (True, True)

@@ -7,8 +7,8 @@ from click.testing import CliRunner
 
 from tests.cli.issued_token import ISSUED
 from tests.support.stub_server import serving
-from vcsched.cli.client import asking, failover
 from vcsched.cli.main import main
+from vcsched.client.access import asking, failover
 from vcsched.kube.keys import TOKEN_HEADER
 from vcsched.kube.serving import tls_context
 

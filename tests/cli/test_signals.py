@@ -1,17 +1,9 @@
 """SIGTERM reaches the program of a shell script once, and the container lasts until that has saved its work."""
 
-import os
-import signal
-import subprocess
-from contextlib import ExitStack, suppress
-
-import psutil
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from tests.cli.shells import SHELLS
 from tests.cli.stopping import stopped
-from vcsched.cli.submit import launcher
 
 SIGWAITS = """
 import os, signal, time
@@ -32,7 +24,6 @@ signal.sigwait([signal.SIGTERM])
 
 
 @pytest.mark.slow
-@SHELLS
 @pytest.mark.parametrize(
     ("script", "code"),
     [
@@ -55,12 +46,11 @@ signal.sigwait([signal.SIGTERM])
         ("trap : TERM; python3 saves.py; exit $?", 3),
     ],
 )
-def test_every_program_of_a_script_gets_sigterm_and_its_grace_period(shell, script, code):
-    assert stopped(script, shell=shell) == (code, "with its worker")
+def test_every_program_of_a_script_gets_sigterm_and_its_grace_period(script, code):
+    assert stopped(script) == (code, "with its worker")
 
 
 @pytest.mark.slow
-@SHELLS
 @pytest.mark.parametrize(
     ("trap", "then", "code"),
     [
@@ -71,29 +61,29 @@ def test_every_program_of_a_script_gets_sigterm_and_its_grace_period(shell, scri
         ("'kill $pid; : >forwarded; exit 5' TERM", "while :; do sleep 0.2; done", 5),
     ],
 )
-def test_a_trap_that_forwards_sigterm_does_not_interrupt_the_checkpoint(shell, trap, then, code):
+def test_a_trap_that_forwards_sigterm_does_not_interrupt_the_checkpoint(trap, then, code):
     script = f"trap {trap}; python3 saves.py late & pid=$!; : >ready; {then}"
 
-    assert stopped(script, shell=shell) == (code, "with its worker")
+    assert stopped(script) == (code, "with its worker")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("script", "shell", "code"),
+    ("script", "code"),
     [
-        *[("python3 saves.py", shell, 143) for shell in SHELLS.args[1]],
-        ("set -e; python3 saves.py | tee log", "sh", 143),
-        ("sh -c 'python3 saves.py; echo next step'", "sh", 143),
-        ("exec > >(trap '' TERM; cat); python3 saves.py", "sh", 143),
-        ("trap 'exit $?' TERM; python3 saves.py", "sh", 3),
-        ("trap 'wait $!; exit 143' TERM; python3 saves.py & wait", "sh", 143),
-        ("trap ': >forwarded; wait $!; exit 5' TERM; : >ready; python3 saves.py late & wait", "sh", 5),
+        ("python3 saves.py", 143),
+        ("set -e; python3 saves.py | tee log", 143),
+        ("sh -c 'python3 saves.py; echo next step'", 143),
+        ("exec > >(trap '' TERM; cat); python3 saves.py", 143),
+        ("trap 'exit $?' TERM; python3 saves.py", 3),
+        ("trap 'wait $!; exit 143' TERM; python3 saves.py & wait", 143),
+        ("trap ': >forwarded; wait $!; exit 5' TERM; : >ready; python3 saves.py late & wait", 5),
     ],
 )
-def test_an_exit_trap_copies_the_checkpoint_that_is_saved_after_sigterm(script, shell, code):
+def test_an_exit_trap_copies_the_checkpoint_that_is_saved_after_sigterm(script, code):
     copies = "kept=$SAVED SAVED=scratch; trap 'cp scratch \"$kept\"' EXIT"
 
-    assert stopped(f"{copies}; {script}; echo next step", shell=shell) == (code, "with its worker")
+    assert stopped(f"{copies}; {script}; echo next step") == (code, "with its worker")
 
 
 @pytest.mark.slow
@@ -102,24 +92,21 @@ def test_that_holds_for_a_sent_file_and_with_kept_output(tmp_path, line):
     assert stopped("python3 saves.py; echo next step", line.format(tmp_path)) == (143, "with its worker")
 
 
-@SHELLS
-def test_after_exec_the_program_stops_its_own_workers(shell):
-    assert stopped("exec python3 saves.py", shell=shell) == (3, "with its worker")
+def test_after_exec_the_program_stops_its_own_workers():
+    assert stopped("exec python3 saves.py") == (3, "with its worker")
 
 
 @pytest.mark.slow
-@SHELLS
-def test_a_program_in_sigwait_keeps_its_pipe(shell):
-    assert stopped("python3 saves.py | tee log", shell=shell, program=SIGWAITS) == (143, "saved")
+def test_a_program_in_sigwait_keeps_its_pipe():
+    assert stopped("python3 saves.py | tee log", program=SIGWAITS) == (143, "saved")
 
 
 @pytest.mark.slow
-@SHELLS
 @pytest.mark.parametrize("then", ["child.terminate(); child.wait()", "sys.exit()"])
-def test_the_program_of_a_launcher_gets_one_sigterm_whether_or_not_that_forwards_it(shell, then):
+def test_the_program_of_a_launcher_gets_one_sigterm_whether_or_not_that_forwards_it(then):
     write("launch.py", LAUNCHES + then)
 
-    code, saved = stopped("python3 launch.py python3 saves.py | tee log", shell=shell)
+    code, saved = stopped("python3 launch.py python3 saves.py | tee log")
 
     assert code == 143
     assert saved == "with its worker" or "exit" in then
@@ -132,55 +119,14 @@ def test_a_program_that_saves_and_exits_with_0_is_not_complete(tmp_path, logs, l
     assert stopped("exec python3 saves.py", f"{logs.format(tmp_path)} {line}", program=SIGWAITS) == (143, "saved")
 
 
-@pytest.mark.parametrize("shell", [["bash", "--posix"], ["sh"]], ids=["bash", "sh"])
 @pytest.mark.parametrize(
-    ("after_wait", "program", "status"),
+    ("program", "status"),
     [
-        ("kill -TERM $$", "kill -KILL $$", 137),
-        ("kill -USR1 $$", "exit 200", 200),
-        (":", "trap 'sleep 0.3; exit 127' USR1; sleep 0.3; kill -USR1 $PPID; while :; do sleep 0.05; done", 127),
+        ("kill -TERM $PPID; kill -KILL $$", 137),
+        ("trap : USR1; kill -USR1 $PPID; exit 200", 200),
+        ("trap 'exit 127' USR1; kill -USR1 $PPID; while :; do sleep 0.05; done", 127),
     ],
     ids=["SIGTERM at its death", "SIGUSR1 at its exit", "its own 127 after a signal"],
 )
-def test_a_signal_does_not_change_the_status_of_the_command(shell, after_wait, program, status):
-    """The function `wait` runs `after_wait` once, just when the shell's own `wait` has returned."""
-    once = f'wait() {{ command wait "$@"; set -- $?; [ -n "$sent" ] || {{ sent=1; {after_wait}; }}; return $1; }}'
-    parts = [once, *map(launcher.part, ("processes", "terminate")), "exec 3>&1 4>&2", launcher.part("supervise")]
-
-    done = subprocess.run([*shell, "-c", "\n".join([*parts, "exit $_status"]), "-", "sh", "-c", program], check=False)
-
-    assert done.returncode == status
-
-
-@pytest.mark.slow
-def test_bash_ends_if_sigterm_arrives_just_as_its_command_dies():
-    """The shell shares a CPU with this process at the lowest priority, so it often wakes up to both at once."""
-    parts = [*map(launcher.part, ("processes", "terminate")), "sleep 300 & exec 3>&1 4>&2", launcher.part("supervise")]
-    command = [
-        "bash",
-        "--posix",
-        "-c",
-        "\n".join([*parts, "exit $_status"]),
-        "-",
-        "sh",
-        "-c",
-        "echo $$; exec sleep 300",
-    ]
-    cpus = os.sched_getaffinity(0)
-    with ExitStack() as stack:
-        os.sched_setaffinity(0, {min(cpus)})
-        stack.callback(os.sched_setaffinity, 0, cpus)
-        for _ in range(30):
-            shell = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True))
-            stack.callback(os.killpg, shell.pid, signal.SIGKILL)
-            program = psutil.Process(int(shell.stdout.readline()))
-            os.sched_setscheduler(shell.pid, os.SCHED_IDLE, os.sched_param(0))
-            program.kill()
-            with suppress(psutil.NoSuchProcess):
-                while program.status() != psutil.STATUS_ZOMBIE:
-                    pass
-            os.kill(shell.pid, signal.SIGTERM)
-            with suppress(PermissionError):  # only root may raise the priority again
-                os.sched_setscheduler(shell.pid, os.SCHED_OTHER, os.sched_param(0))
-
-            assert shell.wait(60) in (128 + signal.SIGKILL, 128 + signal.SIGTERM)
+def test_a_signal_does_not_change_the_status_of_the_command(program, status):
+    assert Submitted("-", f"trap '' TERM; {program}").run()[1] == status

@@ -19,10 +19,12 @@ from tests.support.cli.stage import (
     stage,  # noqa: F401
 )
 from tests.support.workloads.operators import made
-from vcsched.cli.client import asking, suggestions
-from vcsched.cli.client.cluster import Cluster
+from vcsched.cli.common import suggestions
 from vcsched.cli.main import main
-from vcsched.cli.submit import checks, policies
+from vcsched.client.access import asking
+from vcsched.client.access.cluster import Cluster
+from vcsched.client.submit import checks, policies
+from vcsched.client.submit.spec import JobSpec
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 
@@ -175,7 +177,7 @@ def test_submit_says_whether_the_expected_start_is_a_guess(monkeypatch, is_guess
     row = {"placed": 0, "startsInSeconds": 300, "startIsGuessed": is_guessed, "why": why}
     monkeypatch.setattr(checks, "ask", lambda *_: {"jobs": [row]})
 
-    said = checks.expected_start(dict.fromkeys(("namespace", "name", "daemon", "token"), "a"), {"starts": False})
+    said = checks.expected_start(JobSpec(name="a", namespace="a"), {"starts": False})
 
     assert said.endswith(f"{end}; no room")
 
@@ -188,7 +190,7 @@ def test_submit_says_that_the_expected_start_needs_new_nodes(monkeypatch, second
     row = {"placed": 0, "startsInSeconds": seconds, "needsAutoscaler": True, "why": why}
     monkeypatch.setattr(checks, "ask", lambda *_: {"jobs": [row]})
 
-    said = checks.expected_start(dict.fromkeys(("namespace", "name", "daemon", "token"), "a"), {"starts": False})
+    said = checks.expected_start(JobSpec(name="a", namespace="a"), {"starts": False})
 
     assert said.startswith(f"expected start: {start}")
 
@@ -331,11 +333,8 @@ def test_a_running_job_is_listed_in_full_completed_and_entered(stage, tmp_path, 
     for line in ("job/sweep -n team --rank 9 ls -n", "-n team sweep --rank 9 -- ls -n"):
         assert stage.run(f"shell {line}").exit_code == 5
         words = (tmp_path / "kubectl.args").read_text().split()
-        pod, program, flag = words[words.index("--") - 1], *words[-2:]
-        assert (pod[:7], program, flag) == ("sweep-1", "ls", "-n")
-    enters = 'until [ "$1" = -- ]; do shift; done; shift; export JOB_COMPLETION_INDEX=1 SLURM_ARRAY_TASK_ID=1'
-    (tmp_path / "kubectl").write_text(f'#!/bin/sh\n{enters} VCSCHED_ARRAY=5,9 PATH=/bin; exec "$@"')
-    assert stage.run("shell -n team sweep --rank 9 sh -c", "exit $SLURM_ARRAY_TASK_ID").exit_code == 9
+        pod, _, *command = words[words.index("--") - 1 :]
+        assert (pod[:7], command) == ("sweep-1", ["/vcsched/.runner/enter", "ls", "-n"])
     assert "give --image for a new job" in stage.run("shell -n team --gpus 1 sweep").stderr
     assert stage.run("cancel -n team sweep").exit_code == 0
 
@@ -422,8 +421,8 @@ def test_a_signed_time_changes_the_present_limit(stage):
 
 @pytest.mark.slow
 def test_shell_reads_gpu_types_and_options_of_slurm_as_submit_does(stage, monkeypatch):
-    def create(objects, _):
-        raise click.ClickException(str(objects[0]["spec"]["template"]["spec"]["nodeSelector"]))
+    def create(prepared, _):
+        raise click.ClickException(str(prepared.job["spec"]["template"]["spec"]["nodeSelector"]))
 
     monkeypatch.setattr(shutil, "which", lambda name: name)
     monkeypatch.setattr(signal, "signal", lambda *_: None)

@@ -14,9 +14,9 @@ import pytest
 from click.testing import CliRunner
 
 from tests.support.stub_server import serving
-from vcsched.cli.client import leader
-from vcsched.cli.client.page_proxy import PageProxy
+from vcsched.cli.common.page_proxy import PageProxy
 from vcsched.cli.main import main
+from vcsched.client.access import leader
 from vcsched.simulator.cluster import kubeconfig
 
 

@@ -17,10 +17,10 @@ from tests.support.cli.stage import (
     serve,  # noqa: F401
 )
 from tests.support.workloads.operators import made, pod, template
-from vcsched.cli.client import asking
-from vcsched.cli.logs import progress
 from vcsched.cli.main import main
-from vcsched.cli.wait import waiting
+from vcsched.client.access import asking
+from vcsched.client.logs import progress
+from vcsched.client.wait import waiting
 from vcsched.kube import keys
 from vcsched.simulator.cluster import ApiServer, kubeconfig
 from vcsched.simulator.world import World

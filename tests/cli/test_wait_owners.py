@@ -21,9 +21,9 @@ from tests.support.history.databases import (
 )
 from tests.support.history.world import HistoryWorld
 from tests.support.workloads.operators import QUEUE, made, pod, template
-from vcsched.cli.logs import progress
 from vcsched.cli.main import main
 from vcsched.client import Client
+from vcsched.client.logs import progress
 from vcsched.history.store.query import QueryError
 from vcsched.kube import keys
 from vcsched.simulator.cluster import kubeconfig

@@ -25,7 +25,6 @@ from tests.support.cli.stage import (
 from tests.support.e2e.controllers import wait
 from tests.support.e2e.installation import as_installed
 from tests.support.history.process import History
-from vcsched.cli.logs import progress
 from vcsched.cli.main import main
 from vcsched.client import (
     AccessError,
@@ -36,10 +35,11 @@ from vcsched.client import (
     UnavailableError,
     WaitTimeoutError,
 )
+from vcsched.client.logs import progress
 from vcsched.kube import keys
 from vcsched.simulator.cluster import ApiServer, Settings, kubeconfig
 from vcsched.simulator.workers.kubelet import Pace
-from vcsched.simulator.world import World
+from vcsched.simulator.world import World, with_runner
 
 pytestmark = pytest.mark.slow
 
@@ -49,7 +49,7 @@ def site(tmp_path_factory):
     """One node with 4 GPUs, whose pods run until they are deleted."""
     folder, world = tmp_path_factory.mktemp("client"), World()
     world.nodes(1, cpu=64, memory="64Gi", resources={keys.NVIDIA_GPU: 4})
-    with ApiServer(world.objects(), Settings(pace=Pace(start_s=0.02, stop_s=0.02))) as server:
+    with ApiServer([*world.objects(), *with_runner()], Settings(pace=Pace(start_s=0.02, stop_s=0.02))) as server:
         config = server.write_kubeconfig(folder / "kubeconfig")
         with closing(History(config, folder, f"sqlite:///{folder}/history.db")) as history:
             history.start()

@@ -5,7 +5,18 @@ import pytest
 
 from vcsched.controllers.heartbeats import Liveness
 from vcsched.controllers.pod_status import DISRUPTED, OUT_OF_MEMORY, REJECTED, TIME_LIMIT, WatchedPod, cause_of
-from vcsched.controllers.retry.verdicts import CRASHED, EXCUSED, RESTARTED, SURVIVOR, WATCHED, Rank, next_verdicts
+from vcsched.controllers.retry.counting import RunCounts
+from vcsched.controllers.retry.verdicts import (
+    CRASHED,
+    EXCUSED,
+    FURTHER_RUN,
+    RESTARTED,
+    SURVIVOR,
+    WATCHED,
+    Rank,
+    Runs,
+    next_verdicts,
+)
 
 TARGET = {"conditions": [{"type": "DisruptionTarget", "status": "True"}]}
 LOW = "The node was low on resource: memory. "
@@ -39,8 +50,8 @@ def test_the_status_of_a_pod_tells_why_it_failed(status, cause):
     assert cause_of(msgspec.convert({"spec": spec, "status": status | {"phase": "Failed"}}, WatchedPod)) == cause
 
 
-def rank(started_s=1, failed_s=0, verdict=WATCHED, node="n", cause=""):
-    return Rank("p", "", node, verdict, cause, failed=bool(failed_s), started_s=started_s, finished_s=failed_s)
+def rank(started_s=1, failed_s=0, verdict=WATCHED, node="n", cause="", **more):
+    return Rank("p", "", node, verdict, cause, failed=bool(failed_s), started_s=started_s, finished_s=failed_s, **more)
 
 
 def judged(*ranks, **nodes):
@@ -84,10 +95,54 @@ def test_a_gang_restarts_once_when_a_new_pod_fails_beside_a_survivor():
     assert judged(survivor, rank(80, 90))[1] == CRASHED
 
 
-@pytest.mark.parametrize(("is_stranded", "verdict"), [(True, RESTARTED), (False, SURVIVOR)])
-def test_only_survivors_that_would_hang_are_restarted_at_once(is_stranded, verdict):
+@pytest.mark.parametrize(("is_kept", "verdict"), [(False, RESTARTED), (True, SURVIVOR)])
+def test_the_survivors_of_a_lost_rank_restart_at_once_unless_their_gang_is_kept(is_kept, verdict):
     lost = rank(1, 50, cause=DISRUPTED)
-    lost.strands_peers = is_stranded
 
-    assert judged(lost, rank(), rank(1, 49)) == [("False", DISRUPTED), verdict, EXCUSED]
+    assert judged(lost, rank(is_kept=is_kept), rank(1, 49)) == [("False", DISRUPTED), verdict, EXCUSED]
     assert judged(lost, rank(60))[1] == WATCHED
+
+
+def test_all_ranks_restart_when_one_is_replaced_and_only_once():
+    survivor, replacement = rank(), rank(0, node="", runs=Runs(1))
+    assert judged(rank(1, 50, CRASHED), survivor) == [CRASHED, WATCHED]
+    assert judged(survivor, replacement) == [RESTARTED, WATCHED]
+
+    assert judged(rank(70, runs=Runs(1)), rank(0, node="", runs=Runs(1))) == [WATCHED, WATCHED]
+
+
+def test_a_run_that_asks_for_another_is_excused_once_all_its_pods_have_ended():
+    gang = rank(1, 50, asks_for_run=True, max_runs=2), rank(1, 49, max_runs=2), rank(max_runs=2)
+    assert judged(*gang) == [WATCHED, WATCHED, FURTHER_RUN]
+
+    gang[2].failed = True
+    assert judged(*gang) == [FURTHER_RUN] * 3
+    assert judged(*gang, rank(60, 70, runs=Runs(1, 1), max_runs=2))[3] == CRASHED
+
+
+def test_a_pod_that_fails_after_the_limit_of_another_asks_too_but_not_an_earlier_one():
+    late, early = ([rank(1, at, max_runs=2, limit_s=51), rank(max_runs=2, limit_s=50)] for at in (50, 49))
+
+    assert (judged(*late)[1], judged(*early)) == (FURTHER_RUN, [CRASHED, WATCHED])
+
+
+@pytest.mark.parametrize("cause", ["", TIME_LIMIT])
+def test_the_last_run_that_is_allowed_gets_no_further_one(cause):
+    assert judged(rank(1, 50, cause=cause, asks_for_run=True, runs=Runs(5, 2), max_runs=3))[0].status == "True"
+
+
+def test_an_evicted_pod_that_asks_for_a_run_keeps_its_place_in_the_queue():
+    gang = rank(1, 50, cause=DISRUPTED, asks_for_run=True, max_runs=9), rank(1, 50, asks_for_run=True, max_runs=9)
+
+    assert judged(*gang) == [("False", DISRUPTED), EXCUSED]
+
+
+def test_runs_are_counted_by_the_pods_that_have_run():
+    counts = RunCounts()
+    for each in rank(0, node=""), rank(1, 2, cause=REJECTED):
+        counts.note("job", each, is_over=True)
+    assert counts.for_new("job") == Runs(0, 0)
+
+    for each in rank(1, 50), rank(1, 51), rank(60, 70, FURTHER_RUN, runs=Runs(1)), rank(1, 50):
+        counts.note("job", each, is_over=True)
+    assert (counts.for_new("job"), counts.for_new("other")) == (Runs(2, 1), Runs(0, 0))

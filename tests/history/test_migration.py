@@ -88,7 +88,7 @@ def test_a_rollback_and_a_second_upgrade_keep_everything(released, monkeypatch):
     write(released, Batch(readings={(run.uid, run.started): reading}, bookings={(run.job, 0): booking}))
     before = records(released, tables.SCHEMA)
 
-    with pytest.raises(UnusableDatabaseError, match="format 3"):
+    with pytest.raises(UnusableDatabaseError, match="format 4"):
         start_as_first_release(released, monkeypatch)
     allow_rollback(released)
     start_as_first_release(released, monkeypatch)

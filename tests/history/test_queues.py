@@ -31,7 +31,7 @@ from tests.support.workloads.operators import QUEUE, made
 from vcsched.answers.questions.queues import queues
 from vcsched.answers.trials.branch import Branch
 from vcsched.answers.trials.listing import listing
-from vcsched.cli.past.listing import _update
+from vcsched.client.past.records import _update
 from vcsched.kube.keys import GROUP_NAME, SCHEDULING_API, TEAM
 from vcsched.simulator.storage.registry import stamp_of
 

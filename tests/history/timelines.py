@@ -4,7 +4,7 @@ import msgspec
 
 from tests.support.history.served import HOUR
 from tests.support.workloads import operators
-from vcsched.cli.explain.timeline import lines
+from vcsched.client.explain.timeline import lines
 
 
 def run_job(world):

@@ -6,7 +6,7 @@ import os
 import pytest
 
 from tests.kube.fake import FakeServer
-from vcsched.cli.client.asking import ask
+from tests.support.cli.asking import ask
 from vcsched.kube.http.login import Login
 from vcsched.kube.proxy import proxy_for
 

@@ -12,11 +12,14 @@ from typing import Any
 import click
 
 from vcsched.built import built
-from vcsched.cli.client import leader
-from vcsched.cli.client.cluster import Cluster, connected, log_in
-from vcsched.cli.client.failover import Request
-from vcsched.cli.client.options import CLUSTER, SCHEDULER_NAMESPACE, checked_name, given
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import CLUSTER, SCHEDULER_NAMESPACE
 from vcsched.cli.text.known_safe import KnownSafe
+from vcsched.client.access import leader
+from vcsched.client.access.cluster import Cluster, connected, log_in
+from vcsched.client.access.connection import current
+from vcsched.client.access.failover import Request
+from vcsched.client.errors import Error
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login
 from vcsched.kube.keys import APPLICATION
@@ -38,7 +41,7 @@ Part = tuple[str, Callable[[], bytes]]
 """One file of the archive: its name, and a function that fetches its content."""
 
 
-@click.command("bug-report", epilog="Example: vcsched bug-report --file report.tar.gz")
+@click.command("bug-report", cls=Command, epilog="Example: vcsched bug-report --file report.tar.gz")
 @click.option("--file", "path", type=click.Path(dir_okay=False), help="Default: vcsched-report-TIME.tar.gz.")
 @click.option("--no-dump", is_flag=True, help="Leave out the cluster state, which names all jobs and nodes.")
 @SCHEDULER_NAMESPACE
@@ -48,7 +51,7 @@ def bug_report(path: str | None, no_dump: bool) -> None:
 
     It has only values that are known to be no secret. What cannot be collected is listed in missing.txt.
     """
-    home = checked_name(given("scheduler_namespace") or "volcano-system", "namespace")
+    home = current().home
     path = path or time.strftime("vcsched-report-%Y%m%d-%H%M%S.tar.gz")
     if os.path.lexists(path):
         raise click.UsageError(f"{printable(path)} exists; give another --file")
@@ -90,7 +93,7 @@ def _fetched(parts: Iterator[Part]) -> tuple[dict[str, bytes], list[str]]:
         click.echo(printable(f"collecting {name}"), err=True)
         try:
             files[name] = fetch()
-        except (ApiError, click.ClickException) as error:
+        except (ApiError, Error) as error:
             missing.append(f"{name}: {' '.join(error.message.split())}\n")
     return files, missing
 

@@ -12,10 +12,11 @@ import click
 import yaml
 
 from vcsched.answers.trials.conf_check import Report, arguments_of, check
-from vcsched.cli.client.asking import OUTPUT
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import OUTPUT
 from vcsched.cli.shipped import ConfigurationPath
-from vcsched.cli.text.notes import say
 from vcsched.cli.text.user_files import read_configuration
+from vcsched.client.notes import say
 from vcsched.conf import compat
 from vcsched.conf.findings import Finding
 from vcsched.conf.sharing import missing_for_sharing
@@ -29,7 +30,7 @@ _REFUSED = "; the daemon would refuse this file and keep the last good one"
 _COLOURS = {"error": "red", "warning": "yellow"}
 
 
-@click.command("check-conf")
+@click.command("check-conf", cls=Command)
 @click.argument("file", type=ConfigurationPath(allow_dash=True))
 @OUTPUT
 @click.option("--plugins-dir", default="", help="Directory of custom plugins, as for the scheduler.")

@@ -5,9 +5,10 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client.asking import OUTPUT, show
-from vcsched.cli.client.cluster import connected
-from vcsched.cli.client.options import CLUSTER
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import CLUSTER, OUTPUT
+from vcsched.cli.common.output import show
+from vcsched.client.access.cluster import connected
 from vcsched.kube.keys import EVICTIONS_PAUSED
 from vcsched.kube.objects import KINDS, Queue
 from vcsched.kube.workloads.outline import mapping
@@ -16,7 +17,7 @@ from vcsched.model.eviction_pause import LONGEST_NOTE, pause_of
 _ROOT = KINDS[Queue].path(name="root")
 
 
-@click.command(epilog='Example: vcsched evictions pause --reason "storage is down, checkpoints fail"')
+@click.command(cls=Command, epilog='Example: vcsched evictions pause --reason "storage is down, checkpoints fail"')
 @click.argument(
     "action", type=click.Choice(["pause", "resume", "status"]), default="status", metavar="[pause|resume|status]"
 )

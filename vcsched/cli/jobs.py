@@ -5,19 +5,22 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client import suggestions
-from vcsched.cli.client.asking import ask, asks, namespace_or_default, show
-from vcsched.cli.client.options import ALL_NAMESPACES, NAMESPACE, SELECTOR
-from vcsched.cli.past.gpu_load import load_cells, load_titles, running_loads
+from vcsched.cli.common import suggestions
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import ALL_NAMESPACES, NAMESPACE, SELECTOR, asks
+from vcsched.cli.common.output import show
 from vcsched.cli.past.times import period_options
-from vcsched.cli.text.tables import table
+from vcsched.client.access.asking import ask
+from vcsched.client.access.connection import namespace_or_default
+from vcsched.client.past.gpu_load import load_cells, load_titles, running_loads
+from vcsched.client.text.tables import table
 from vcsched.conf.duration import age, length
 from vcsched.model.waiting.codes import DEPENDENCY
 
 _LIVE = ("pending", "running", "suspended")
 
 
-@click.command(epilog="Example: vcsched jobs -A --queue research --state pending")
+@click.command(cls=Command, epilog="Example: vcsched jobs -A --queue research --state pending")
 @NAMESPACE
 @ALL_NAMESPACES
 @SELECTOR
@@ -41,8 +44,6 @@ def jobs(
     start: bool,
     with_ended: bool,
     limit: int,
-    daemon: str,
-    token: str,
     output: str,
     **query: str,
 ) -> None:
@@ -52,21 +53,21 @@ def jobs(
     times and deadlines, "in ~2h" is a guess from how long other jobs ran, and ? means that too little is known.
     GPU-UTIL and IDLE-GPU-H cover a job's whole life, and appear if the job history reads a Prometheus.
     """
-    query["namespace"] = "" if all_namespaces else namespace_or_default(query["namespace"], daemon)
+    query["namespace"] = "" if all_namespaces else namespace_or_default(query["namespace"])
     query["state"] = (state or "").title()
     if with_ended or query["since"] or query["until"] or query["user"] or state not in (None, *_LIVE):
         from vcsched.cli.past.listing import show_history  # a plain list does without these imports
 
-        show_history(daemon, token, output, query, limit)
+        show_history(output, query, limit)
     else:
-        show_jobs(daemon, token, output, query | {"start": "yes" if start else ""})
+        show_jobs(output, query | {"start": "yes" if start else ""})
 
 
-def show_jobs(daemon: str, token: str, output: str, query: dict[str, str]) -> None:
+def show_jobs(output: str, query: dict[str, str]) -> None:
     """Ask for the jobs that match a query, and print them."""
-    answer, namespace = ask(daemon, token, "/jobs", query), query.get("namespace", "")
+    answer, namespace = ask("/jobs", query), query.get("namespace", "")
     if placed := [job for job in answer.get("jobs", ()) if job.get("placed")]:
-        loads = running_loads(daemon, token, namespace=namespace)
+        loads = running_loads(namespace=namespace)
         for job in placed:
             job |= loads.get((job["namespace"], job["kind"], job["name"]), {})
     show(answer, output, partial(_lines, namespace))

@@ -11,6 +11,7 @@ from typing import Any, override
 import click
 
 from vcsched.built import built
+from vcsched.cli.common.command import WrongUseError
 
 _COMMANDS = {
     "run": "Run the scheduler with the flags of vc-scheduler.",
@@ -63,10 +64,6 @@ _ANYWHERE = (
 )
 
 
-class _WrongUse(click.ClickException):
-    exit_code = 2
-
-
 class Commands(click.Group):
     """The click group of `vcsched`, which imports the module of a subcommand only when that is used."""
 
@@ -109,7 +106,7 @@ class Commands(click.Group):
             if isinstance(error, click.exceptions.NoArgsIsHelpError):
                 raise
             said = " ".join(error.format_message().split())
-            raise _WrongUse(f"{said} (see `{(error.ctx or ctx).command_path} -h`)") from None
+            raise WrongUseError(f"{said} (see `{(error.ctx or ctx).command_path} -h`)") from None
 
     @override
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:

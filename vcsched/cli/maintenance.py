@@ -7,13 +7,17 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client import failover
-from vcsched.cli.client.asking import ask, asks, show
-from vcsched.cli.client.cluster import Cluster, connected
-from vcsched.cli.client.options import SELECTOR, checked_name
-from vcsched.cli.explain.words import listed
-from vcsched.cli.text.notes import say
-from vcsched.cli.text.tables import table
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import SELECTOR, asks
+from vcsched.cli.common.output import show
+from vcsched.client.access.asking import ask
+from vcsched.client.access.cluster import Cluster, connected
+from vcsched.client.access.connection import current
+from vcsched.client.errors import Error
+from vcsched.client.explain.words import listed
+from vcsched.client.names import checked_name
+from vcsched.client.notes import say
+from vcsched.client.text.tables import table
 from vcsched.conf.duration import distance_s, duration_s
 from vcsched.kube.keys import MAINTENANCE
 from vcsched.kube.objects import KINDS, Node
@@ -32,7 +36,7 @@ _EFFECTS = {
 }
 
 
-@click.command(epilog="Example: vcsched maintenance -l rack=r7 --at 2027-01-15T08:00 --for 4h")
+@click.command(cls=Command, epilog="Example: vcsched maintenance -l rack=r7 --at 2027-01-15T08:00 --for 4h")
 @click.argument("names", nargs=-1, metavar="[NODE]...")
 @SELECTOR
 @click.option("--all", "everywhere", is_flag=True, help="All nodes.")
@@ -49,8 +53,6 @@ def maintenance(
     duration: str | None,
     clear: bool,
     dry_run: bool,
-    daemon: str,
-    token: str,
     output: str,
 ) -> None:
     """Announce that nodes go down at a time. Without --at or --clear, list what is announced.
@@ -75,21 +77,21 @@ def maintenance(
             ]
     show([_row(node) for node in nodes], output, _lines)
     if window and nodes:
-        _say_effects(window, [at(node, "metadata.name") for node in nodes], daemon, token)
+        _say_effects(window, [at(node, "metadata.name") for node in nodes])
     if dry_run:
         click.echo("Nothing was changed (dry run).", err=True)
 
 
-def _say_effects(window: Window, names: list[str], daemon: str, token: str) -> None:
+def _say_effects(window: Window, names: list[str]) -> None:
     """Print which jobs a maintenance holds back and which it interrupts.
 
     If the scheduler does not answer, only warn.
     """
     now = time.time()
-    failover.give_up_by(time.monotonic())
+    current().deadline = time.monotonic()
     try:
-        answer = ask(daemon, token, "/maintenance", {"start": f"{window.start:.0f}"}, "\n".join(names))
-    except click.ClickException as error:
+        answer = ask("/maintenance", {"start": f"{window.start:.0f}"}, "\n".join(names))
+    except Error as error:
         say(f"Warning: what this holds back and interrupts is unknown: {error.message}")
         return
     closes = window.start - answer["leadSeconds"]

@@ -4,21 +4,23 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client.asking import ask, asks, show
-from vcsched.cli.client.options import SELECTOR
-from vcsched.cli.explain.words import listed, outside
-from vcsched.cli.text.tables import table
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import SELECTOR, asks
+from vcsched.cli.common.output import show
+from vcsched.client.access.asking import ask
+from vcsched.client.explain.words import listed, outside
+from vcsched.client.text.tables import table
 from vcsched.kube.keys import ZONE
 from vcsched.kube.printable import printable
 
 
-@click.command(epilog="Example: vcsched nodes --by nvidia.com/gpu.clique")
+@click.command(cls=Command, epilog="Example: vcsched nodes --by nvidia.com/gpu.clique")
 @click.option(
     "--by", default=ZONE, show_default=True, metavar="LABEL", help="The node label whose values are the domains."
 )
 @SELECTOR
 @asks
-def nodes(by: str, selector: str, daemon: str, token: str, output: str) -> None:
+def nodes(by: str, selector: str, output: str) -> None:
     """Show free and used resources by GPU type and domain.
 
     IDLE nodes have all their GPUs free, or all their CPUs in a cluster without GPUs. DOWN nodes are cordoned, not
@@ -26,7 +28,7 @@ def nodes(by: str, selector: str, daemon: str, token: str, output: str) -> None:
     that is withheld for waiting jobs. Nodes that boot, have a fault or await maintenance are named below the table, as
     are the namespaces that use GPUs outside any queue.
     """
-    answer = ask(daemon, token, "/nodes", {"by": by, "selector": selector})
+    answer = ask("/nodes", {"by": by, "selector": selector})
     show(answer, output, _lines)
     domains = {each.get("domain") for each in answer.get("groups", ())}
     if domains == {""} and answer.get("by") != ZONE:

@@ -11,16 +11,22 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client.asking import ask, asks, namespace_or_default, show
-from vcsched.cli.explain.words import counted, listed
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import asks
+from vcsched.cli.common.output import show
 from vcsched.cli.shipped import ConfigurationPath
 from vcsched.cli.text.user_files import manifests, read_configuration
+from vcsched.client.access.asking import ask
+from vcsched.client.access.connection import namespace_or_default
+from vcsched.client.explain.words import counted, listed
 from vcsched.model.work import hours_text
 
 SHOWN = 10  # nodes, queues or jobs that are named
 
 
-@click.command(epilog="Example: vcsched plan -f job.yaml   or: vcsched plan --queue research.deserved.cpu=500")
+@click.command(
+    cls=Command, epilog="Example: vcsched plan -f job.yaml   or: vcsched plan --queue research.deserved.cpu=500"
+)
 @click.option(
     "-f",
     "--filename",
@@ -43,8 +49,6 @@ def plan(
     namespace: str,
     conf: Path | None,
     queue: str | None,
-    daemon: str,
-    token: str,
     output: str,
 ) -> None:
     """Simulate a job, another configuration or another queue share. Nothing is written.
@@ -54,16 +58,16 @@ def plan(
     if sum(given is not None for given in (filename or None, conf, queue)) != 1:
         raise click.UsageError("give one of -f, --conf and --queue")
     if filename:
-        namespace = namespace_or_default(namespace, daemon)
-        jobs = ask(daemon, token, "/plan", {"namespace": namespace}, manifests(filename, recursive=recursive))
+        namespace = namespace_or_default(namespace)
+        jobs = ask("/plan", {"namespace": namespace}, manifests(filename, recursive=recursive))
         show(jobs, output, job_lines)
         if not all(job["starts"] for job in jobs):
             raise SystemExit(1)
         return
     if conf is not None:
-        answer = ask(daemon, token, "/plan", {"what": "configuration"}, read_configuration(conf) or "\n")
+        answer = ask("/plan", {"what": "configuration"}, read_configuration(conf) or "\n")
     else:
-        answer = ask(daemon, token, "/plan", {"what": "queue", **_share(queue or "")})
+        answer = ask("/plan", {"what": "queue", **_share(queue or "")})
     show(answer, output, _difference)
 
 

@@ -5,10 +5,13 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client.asking import ask, asks, show
-from vcsched.cli.explain.words import outside
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import asks
+from vcsched.cli.common.output import show
 from vcsched.cli.text.queue_settings import ORDER, value_in
-from vcsched.cli.text.tables import table
+from vcsched.client.access.asking import ask
+from vcsched.client.explain.words import outside
+from vcsched.client.text.tables import table
 from vcsched.conf.duration import short_duration
 from vcsched.kube.printable import printable
 
@@ -16,10 +19,10 @@ _COLUMNS = ("used", "deserved", "guaranteed", "limit")
 _REMARKS = {"lent": "unused", "borrowed": "borrowed"}
 
 
-@click.command(epilog="Example: vcsched queues --resource cpu")
+@click.command(cls=Command, epilog="Example: vcsched queues --resource cpu")
 @click.option("-r", "--resource", default="", help="The resource to show; by default GPUs, if the cluster has any.")
 @asks
-def queues(resource: str, daemon: str, token: str, output: str) -> None:
+def queues(resource: str, output: str) -> None:
     """Show the tree of queues with their usage and shares of one resource.
 
     A queue borrows what it uses beyond its share. Others may borrow the unused part of its share.
@@ -28,7 +31,7 @@ def queues(resource: str, daemon: str, token: str, output: str) -> None:
     A last table has the caps on users, time limits and idle times, if any are set.
     -o wide adds the protection limit that is in force.
     """
-    answer = ask(daemon, token, "/queues", {"resource": resource})
+    answer = ask("/queues", {"resource": resource})
     show(answer, output, lines)
     for warning in answer.get("warnings", ()):
         click.echo(printable(f"Warning: {warning}"), err=True)

@@ -5,10 +5,12 @@ from typing import Any
 
 import click
 
-from vcsched.cli.workloads.finding import WORKLOADS, change_all, set_suspended
+from vcsched.cli.common.changing import WORKLOADS, change_all
+from vcsched.cli.common.command import Command
+from vcsched.client.workloads.finding import set_suspended
 
 
-@click.command(epilog="Example: vcsched resume pytorchjob/train")
+@click.command(cls=Command, epilog="Example: vcsched resume pytorchjob/train")
 @WORKLOADS
 def resume(**given: Any) -> None:
     """Let suspended jobs create their pods again, which then wait in their queue."""

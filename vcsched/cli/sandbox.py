@@ -14,18 +14,19 @@ from pathlib import Path
 import click
 
 from vcsched.cli import shipped
-from vcsched.cli.client.polling import poll
+from vcsched.cli.common.command import Command
 from vcsched.cli.demo.stage import Program, check_running, controllers_arguments, scheduler_arguments
+from vcsched.client.polling import poll
 from vcsched.kube.keys import NVIDIA_GPU
 from vcsched.simulator.process import ApiServerProcess
-from vcsched.simulator.world import World
+from vcsched.simulator.world import World, with_runner
 
 _GPUS = 8
 _START_S = 120.0
 _NOT_INHERITED = ("ENV", "BASH_ENV", "PROMPT_COMMAND", "VCSCHED_TOKEN", "VCSCHED_NAMESPACE")
 
 
-@click.command(epilog="Example: vcsched sandbox --nodes 20")
+@click.command(cls=Command, epilog="Example: vcsched sandbox --nodes 20")
 @click.option("--nodes", type=click.IntRange(min=1), default=4, show_default=True, help="Number of nodes with 8 GPUs.")
 def sandbox(nodes: int) -> None:
     """Open a shell on a simulated GPU cluster.
@@ -39,7 +40,9 @@ def sandbox(nodes: int) -> None:
     world.nodes(nodes, cpu=64, memory="512Gi", resources={NVIDIA_GPU: _GPUS})
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="vcsched-sandbox-")))
-        kubeconfig = stack.enter_context(ApiServerProcess(world.objects())).write_kubeconfig(folder / "kubeconfig")
+        kubeconfig = stack.enter_context(ApiServerProcess([*world.objects(), *with_runner()])).write_kubeconfig(
+            folder / "kubeconfig"
+        )
         (folder / "scheduler.conf").write_text(shipped.sharing_configuration())
         address, of_history = _free_addresses()
         history = stack.enter_context(Program("history", _history_arguments(kubeconfig, of_history), folder))

@@ -10,26 +10,36 @@ from datetime import datetime
 from typing import Any, override
 
 import click
-from click.core import ParameterSource
 
-from vcsched.cli.client import suggestions
-from vcsched.cli.client.cluster import connected
-from vcsched.cli.client.options import checked_name, default_namespace, kubectl_flags
-from vcsched.cli.logs.command import find_job, kind_and_name
-from vcsched.cli.logs.progress import Progress, say
-from vcsched.cli.submit import launcher, manifest, options
-from vcsched.cli.submit.creation import create, say_start
-from vcsched.cli.submit.directives import CommandForSlurmUsers
-from vcsched.cli.workloads.finding import Found
+from vcsched.cli.common import suggestions
+from vcsched.cli.submit import options
+from vcsched.client.access.cluster import connected
+from vcsched.client.access.connection import current, default_namespace
+from vcsched.client.logs.finding import find_job, kind_and_name
+from vcsched.client.logs.progress import Progress
+from vcsched.client.names import checked_name
+from vcsched.client.notes import say
+from vcsched.client.submit import manifest, runner
+from vcsched.client.submit.options import spec_from
+from vcsched.client.submit.submission import create, prepare_session
+from vcsched.client.workloads.finding import Found
 from vcsched.conf.duration import age
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads.outline import Obj, at
+from vcsched.runner.plan import HOME, PLAN, USER
 
-_SHELL = ("sh", "-c", f"{launcher.part('home')}\ncommand -v bash >/dev/null && exec bash; exec sh")
+_OWN_HOME = (
+    f'[ "$HOME" = {HOME} ] && [ -r /etc/passwd ] && uid=$(id -u 2>/dev/null) && '
+    'while IFS=: read -r name rest id rest rest home rest; do [ "$id" = "$uid" ] && [ -d "$home" ] && '
+    f'[ -w "$home" ] && HOME=$home && {{ [ "$USER" != {USER} ] || USER=$name; break; }}; done </etc/passwd'
+)
+"""Takes the home and the name that the image has for the user, as the runner does for a job's command."""
+_SHELL = ("sh", "-c", f"{_OWN_HOME}; command -v bash >/dev/null && exec bash; exec sh")
+_LIMIT = "1h"
 
 
-class _Command(CommandForSlurmUsers):
+class _Command(options.CommandForSlurmUsers):
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Parse the arguments so that options may stand before or after JOB, but not after the start of COMMAND."""
@@ -50,41 +60,41 @@ class _Command(CommandForSlurmUsers):
 )
 @click.argument("command", nargs=-1, metavar="[JOB] [COMMAND]...", shell_complete=suggestions.jobs)
 @click.option("--rank", type=click.IntRange(0), help="The pod of JOB to enter. Default: the first that runs.")
-@click.option("--image", default="", help="The container image of a new job.")
 @options.POD
-@click.option(
-    "--time", "time_s", default="1h", show_default=True, callback=options.seconds, help="Then the session is ended."
-)
-def shell(command: tuple[str, ...], rank: int | None, **wanted: Any) -> None:
-    """Open a shell, or run COMMAND, in the running JOB. With --image it is a new job of one pod, deleted afterwards.
+@click.option("--time", default=_LIMIT, show_default=True, help="Then the session is ended.")
+def shell(command: tuple[str, ...], rank: int | None, namespace: str, **_: Any) -> None:
+    """Open a shell, or run COMMAND, in the running JOB. With --image, or without JOB, it is a new job of one pod that
+    is deleted afterwards.
 
     The status is that of the shell. This needs kubectl, and for a new job `sleep` in the image.
     """
-    if not wanted["time_s"]:
+    spec = spec_from({"time": [_LIMIT]} | (given := options.given()))
+    if not spec.time_s:
         raise click.BadParameter("a session needs a limit, such as 4h", param_hint="--time")
     if (kubectl := shutil.which("kubectl")) is None:
         raise click.ClickException("kubectl is not on the PATH; install it, since it provides the terminal")
-    if not wanted["image"]:
-        raise SystemExit(_enter(kubectl, command, rank, wanted["namespace"]))
+    if command and not spec.image:
+        if given.keys() - {"namespace"}:
+            raise click.UsageError(
+                "give --image for a new job, or the name of a running one without options for its pods"
+            )
+        raise SystemExit(_enter(kubectl, command, rank, namespace))
     if rank is not None:
-        raise click.UsageError("--rank is for a running job; leave out --image")
-    wanted |= {"command": ("sleep", str(wanted["time_s"])), "pods": 1, "rack": "", "retries": 0, "array": None}
-    wanted |= {"script": None, "files": (), "log_dir": "", "log_file": ""}
-    wanted |= {"fence": {}, "no_force_delete": True}  # no fence stops what `kubectl exec` has started
-    options.expand_gpu_type(wanted)
-    options.complete(wanted)
+        raise click.UsageError("--rank is for a running job; name one, and leave out --image")
     for name in {"SIGTERM", "SIGHUP"} & set(dir(signal)):  # a closed terminal must free the resources, too
         signal.signal(getattr(signal, name), _leave)
-    found, planned = create([manifest.interactive_job(wanted)], wanted)
+    with connected() as cluster:
+        submitted = create(prepare_session(spec, cluster), cluster)
+    found = submitted.found
     status = None
     try:
         say(f"{found} created")
-        say_start(wanted, planned)
+        submitted.say_start()
         with connected() as cluster:
             pod = cluster.run(_running_pod(Progress(cluster.client, found)))
-        say(f"{found} runs on {pod['spec']['nodeName']} for at most {age(wanted['time_s'])}")
+        say(f"{found} runs on {pod['spec']['nodeName']} for at most {age(spec.time_s)}")
         status = _attach(kubectl, pod, manifest.CONTAINER, command or _SHELL)
-        if status and time.time() >= datetime.fromisoformat(pod["status"]["startTime"]).timestamp() + wanted["time_s"]:
+        if status and time.time() >= datetime.fromisoformat(pod["status"]["startTime"]).timestamp() + spec.time_s:
             say(f"{found} reached its time limit; --time sets it")
     finally:
         _delete(found, status)
@@ -95,21 +105,18 @@ def shell(command: tuple[str, ...], rank: int | None, **wanted: Any) -> None:
 
 def _enter(kubectl: str, words: tuple[str, ...], rank: int | None, namespace: str) -> int:
     """Open a terminal in an existing job, once the job has started. Return the exit status."""
-    ctx = click.get_current_context()
-    named = {name for name in ctx.params if ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE}
-    if not words or named - {"command", "rank", "namespace", "daemon", "token"}:
-        raise click.UsageError("give --image for a new job, or the name of a running one without options for its pods")
     kind, name = kind_and_name(words[:1])
     with connected() as cluster:
         found = find_job(cluster, kind, checked_name(namespace or default_namespace(), "namespace"), name)
         job = Progress(cluster.client, found, rank)
         pod = cluster.run(_running_pod(job, follows_update=True))
     say(f"entering pod {pod['metadata']['name']} on {pod['spec']['nodeName']}; {found} goes on when you leave")
-    return _attach(kubectl, pod, "", launcher.session(job, words[1:] or _SHELL))
+    entering = [f"{runner.PROGRAMS}/enter"] if job.variable(PLAN) else []  # for the variables and the directory
+    return _attach(kubectl, pod, manifest.CONTAINER * job.is_submitted, (*entering, *(words[1:] or _SHELL)))
 
 
 def _attach(kubectl: str, pod: Obj, container: str, command: tuple[str, ...]) -> int:
-    flags = kubectl_flags()
+    flags = current().kubectl_flags()
     flags += ["-n", pod["metadata"]["namespace"], f"--container={container}", "-it" if sys.stdin.isatty() else "-i"]
     return subprocess.call([kubectl, "exec", *flags, pod["metadata"]["name"], "--", *command])
 

@@ -16,6 +16,7 @@ import uvloop
 import yaml
 
 from vcsched import reading
+from vcsched.cli.common.command import Command
 from vcsched.cli.text.user_files import read_text
 from vcsched.kube import yaml_text
 from vcsched.simulator.cluster import Settings, Simulation, kubeconfig, serve
@@ -46,7 +47,9 @@ def _quantity(_: click.Context, param: click.Parameter, value: str) -> str:
     raise click.BadParameter(f"{value!r} is not an amount, for example {param.default}")
 
 
-@click.command(epilog="Example: vcsched simulate --nodes 100 --kubeconfig-out sim.kubeconfig --load jobs.yaml")
+@click.command(
+    cls=Command, epilog="Example: vcsched simulate --nodes 100 --kubeconfig-out sim.kubeconfig --load jobs.yaml"
+)
 @click.option("--listen", type=Address(), default="127.0.0.1:0", show_default=True, help="Address to serve on.")
 @click.option(
     "--nodes", type=click.IntRange(min=0), default=0, show_default=True, help="Number of identical nodes to create."

@@ -10,13 +10,16 @@ from dataclasses import replace
 
 import click
 
-from vcsched.cli.client.failover import Answer, Request
-from vcsched.cli.client.options import CLUSTER, checked_name, default_namespace
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import CLUSTER
+from vcsched.client.access.connection import default_namespace
+from vcsched.client.access.failover import Answer, Request
+from vcsched.client.names import checked_name
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.printable import printable
 
 
-@click.command(epilog="Example: vcsched ui --kubeconfig ~/.kube/config")
+@click.command(cls=Command, epilog="Example: vcsched ui --kubeconfig ~/.kube/config")
 @CLUSTER
 @click.option("-n", "--namespace", default="volcano-system", show_default=True, help="Namespace of the scheduler.")
 @click.option("--lease", default="volcano", show_default=True, help="Name of the leader lease.")
@@ -28,9 +31,10 @@ def ui(namespace: str, lease: str, page_port: int, port: int, token: str) -> Non
 
     The scheduler must run with --page-address, as the one in deploy/ does.
     """
-    from vcsched.cli.client import cluster  # slow to import
-    from vcsched.cli.client.leader import forwarded, may_forward
-    from vcsched.cli.client.service_proxy import NoAccessError, ServiceProxy
+    from vcsched.client.access import cluster  # slow to import
+    from vcsched.client.access.leader import forwarded, may_forward
+    from vcsched.client.access.service_proxy import ServiceProxy
+    from vcsched.client.errors import NoAccessError
 
     try:
         login, home = cluster.log_in(), checked_name(namespace, "namespace")
@@ -54,7 +58,7 @@ def ui(namespace: str, lease: str, page_port: int, port: int, token: str) -> Non
 
 
 def _serve(send: Callable[[Request], Answer], own: str, port: int, shown: str) -> None:
-    from vcsched.cli.client.page_proxy import PageProxy  # slow to import
+    from vcsched.cli.common.page_proxy import PageProxy  # slow to import
 
     try:
         server = PageProxy(("127.0.0.1", port), send, own)

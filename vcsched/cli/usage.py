@@ -8,14 +8,17 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from vcsched.cli.client import suggestions
-from vcsched.cli.client.asking import SCHEDULER, ask, show
-from vcsched.cli.client.options import ALL_NAMESPACES, SELECTOR
-from vcsched.cli.past.gpu_load import load_cells, load_titles, total_load
-from vcsched.cli.past.questions import warn_of_gaps
-from vcsched.cli.past.times import moment, month_bounds, period_options
-from vcsched.cli.text.gpu_types import type_advice
-from vcsched.cli.text.tables import table
+from vcsched.cli.common import suggestions
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import ALL_NAMESPACES, SCHEDULER, SELECTOR
+from vcsched.cli.common.output import show
+from vcsched.cli.past.times import month_bounds, period_options
+from vcsched.client.access.asking import ask
+from vcsched.client.past.gpu_load import load_cells, load_titles, total_load
+from vcsched.client.past.questions import warn_of_gaps
+from vcsched.client.text.gpu_types import type_advice
+from vcsched.client.text.tables import table
+from vcsched.client.text.times import moment
 from vcsched.conf.duration import length
 from vcsched.history.bill import Coverage, as_csv, gaps_text
 from vcsched.kube.printable import printable
@@ -30,7 +33,7 @@ _TEMPORARY = (
 )
 
 
-@click.command(epilog="Example: vcsched usage --by queue --by gpu-type --month 2026-03 -o csv")
+@click.command(cls=Command, epilog="Example: vcsched usage --by queue --by gpu-type --month 2026-03 -o csv")
 @click.option(
     "--by",
     default=["queue"],
@@ -60,8 +63,6 @@ def usage(
     month: str,
     all_namespaces: bool,
     gpu_type: str,
-    daemon: str,
-    token: str,
     output: str,
     **query: str,
 ) -> None:
@@ -80,9 +81,9 @@ def usage(
         raise click.UsageError("--month is a whole period; leave out --since and --until")
     query |= {"by": ",".join(dict.fromkeys(by))} | (month_bounds(month) if month else {})
     query |= {"namespace": ""} if all_namespaces else {}
-    answer = ask(daemon, token, "/history/usage", query | {"gpuType": gpu_type})
+    answer = ask("/history/usage", query | {"gpuType": gpu_type})
     if gpu_type and not answer["rows"]:
-        used = ask(daemon, token, "/history/usage", query | {"by": "gpu-type"})["rows"]
+        used = ask("/history/usage", query | {"by": "gpu-type"})["rows"]
         if types := [row["key"] for row in used if row["key"]]:
             click.echo(
                 printable(f"Warning: none of the jobs used {gpu_type}; {type_advice(gpu_type, types)}"), err=True

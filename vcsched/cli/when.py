@@ -5,38 +5,38 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client.asking import ask, asks, show
-from vcsched.cli.explain.words import ahead, number, row
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import asks
+from vcsched.cli.common.output import show
+from vcsched.cli.common.targets import TARGET, target
 from vcsched.cli.jobs import show_jobs
-from vcsched.cli.workloads.targets import TARGET, Target, answer_about, target
+from vcsched.client.access.asking import ask
+from vcsched.client.explain.words import ahead, number, row
+from vcsched.client.workloads.targets import Target, answer_about
 from vcsched.conf.duration import age
 from vcsched.model.waiting import codes
 
 _STATUS_OF_ENDED = {"completed": 0, "failed": 1}
 
 
-@click.command(epilog="Example: vcsched when job/llama -n research")
+@click.command(cls=Command, epilog="Example: vcsched when job/llama -n research")
 @TARGET
 @asks
-def when(
-    words: tuple[str, ...], namespace: str, all_namespaces: bool, selector: str, daemon: str, token: str, output: str
-) -> None:
+def when(words: tuple[str, ...], namespace: str, all_namespaces: bool, selector: str, output: str) -> None:
     """Estimate when a waiting job of any kind, a PodGroup or a pod starts. Without a name, or for a queue, list the
     pending jobs with their expected starts, where ~ marks one that assumes run times or new nodes.
 
     The scheduler simulates the cluster until the job has started. Ends with status 1 if there is no estimate or the job
     has failed, and with 0 if it runs or has completed.
     """
-    about = target(words, namespace, daemon, is_listing=all_namespaces or bool(selector))
+    about = target(words, namespace, is_listing=all_namespaces or bool(selector))
     if about is None or about.kind == "queue":
         query = {"namespace": "" if all_namespaces else namespace, "selector": selector, "state": "Pending"}
-        show_jobs(
-            daemon, token, output, query | {"queue": about.key if about else "", "start": "yes", "waiting": "yes"}
-        )
+        show_jobs(output, query | {"queue": about.key if about else "", "start": "yes", "waiting": "yes"})
         return
     if about.kind == "node":
         raise click.UsageError(f"a node does not start; `vcsched explain node/{about.key}` says what it takes")
-    answer = answer_about(lambda each: _estimate(each, daemon, token), about, words[0], namespace, daemon, token)
+    answer = answer_about(lambda each: _estimate(each), about, words[0], namespace)
     show(answer, output, _lines)
     is_estimated = answer.get("seconds" if answer["reliable"] else "withinSeconds") is not None
     if status := _STATUS_OF_ENDED.get(_stage(answer), 0 if answer["started"] or is_estimated else 1):
@@ -47,13 +47,13 @@ def _stage(answer: dict[str, Any]) -> str:
     return str(answer["why"]["stage"]) if answer.get("why") else ""
 
 
-def _estimate(about: Target, daemon: str, token: str) -> Any:
+def _estimate(about: Target) -> Any:
     key = about.key
     if about.kind == "pod":
-        if (group := ask(daemon, token, "/explain", {"kind": "pod", "key": key}).get("group")) is None:
+        if (group := ask("/explain", {"kind": "pod", "key": key}).get("group")) is None:
             raise click.ClickException(f"pod {key} is in no job of this scheduler; see its spec.schedulerName")
         key = group["podGroup"]
-    return ask(daemon, token, "/when", {"key": key, "owner": about.owner})
+    return ask("/when", {"key": key, "owner": about.owner})
 
 
 def _unreliable(name: str, answer: dict[str, Any]) -> str:

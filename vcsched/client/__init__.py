@@ -1,9 +1,8 @@
-"""Submit and follow jobs from Python. `Client` runs the code of the commands, and logs their warnings."""
+"""Submit and follow jobs from Python. The commands of `vcsched` stand on this package."""
 
-from vcsched.cli.wait.results import Result
-from vcsched.cli.workloads.identity import Job
-from vcsched.client.answers import Explanation, Status
-from vcsched.client.client import Client
+from importlib import import_module
+from typing import TYPE_CHECKING
+
 from vcsched.client.errors import (
     AccessError,
     Error,
@@ -13,6 +12,20 @@ from vcsched.client.errors import (
     UnavailableError,
     WaitTimeoutError,
 )
+
+if TYPE_CHECKING:
+    from vcsched.client.answers import Explanation, Status
+    from vcsched.client.client import Client
+    from vcsched.client.wait.results import Result
+    from vcsched.client.workloads.identity import Job
+else:
+
+    def __getattr__(name):
+        """Import the classes at their first use, since most commands need only a part of this package."""
+        if name not in __all__:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(import_module("vcsched.client.client"), name)
+
 
 __all__ = [
     "AccessError",

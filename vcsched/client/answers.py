@@ -3,9 +3,9 @@
 from dataclasses import dataclass
 from typing import override
 
-from vcsched.cli.explain import pod, podgroup, timeline
-from vcsched.cli.explain.command import is_timeline
-from vcsched.cli.workloads.identity import Job, recorded_job
+from vcsched.client.explain import pod, podgroup, timeline
+from vcsched.client.explain.lookup import is_timeline
+from vcsched.client.workloads.identity import Job, recorded_job
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, items, mapping, text
 

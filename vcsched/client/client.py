@@ -1,53 +1,47 @@
-"""The class `Client`, whose methods call the code of the `vcsched` commands.
+"""The class `Client`."""
 
-That code reads its options from click's current context, so each method sets up such a context first.
-"""
-
-import logging
 import math
 import os
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any, Literal
 
-import click
-
-from vcsched.cli.cancel import cancellation
-from vcsched.cli.client import asking
-from vcsched.cli.client.cluster import Cluster, connected
-from vcsched.cli.client.options import NAMESPACE, checked_name, default_namespace
-from vcsched.cli.client.polling import poll
-from vcsched.cli.explain.command import is_timeline, look_up
-from vcsched.cli.logs.command import find_job, kind_and_name
-from vcsched.cli.logs.progress import Progress
-from vcsched.cli.logs.streams import Logs
-from vcsched.cli.past.listing import recorded_jobs
-from vcsched.cli.past.questions import first_submission, warn_of_gaps
-from vcsched.cli.submit import submit
-from vcsched.cli.text.notes import notes_to, say
-from vcsched.cli.wait.results import Result
-from vcsched.cli.wait.waiting import GOALS, wait_for
-from vcsched.cli.workloads.finding import Found, find_one, served_kinds
-from vcsched.cli.workloads.identity import Job, job_of, same_job, target_of, timeline_of
+from vcsched.client.access import asking
+from vcsched.client.access.cluster import Cluster, connected
+from vcsched.client.access.connection import Connection, default_namespace, using
 from vcsched.client.answers import Explanation, Status, explanation_of, status_of
-from vcsched.client.errors import Error, InvalidError, RefusedError, WaitTimeoutError, class_of
-from vcsched.client.submission import listed_words, submitted, words_of
+from vcsched.client.arguments import CONNECTION, listed_words, options_of
+from vcsched.client.errors import (
+    InvalidError,
+    KubeconfigPathError,
+    NotFoundError,
+    RefusedError,
+    UsageError,
+    WaitTimeoutError,
+)
+from vcsched.client.explain.lookup import is_timeline, look_up
+from vcsched.client.logs.finding import find_job, kind_and_name
+from vcsched.client.logs.reading import Wanted, read_output
+from vcsched.client.names import checked_name
+from vcsched.client.notes import say
+from vcsched.client.past.questions import first_submission, warn_of_gaps
+from vcsched.client.past.records import recorded_jobs
+from vcsched.client.polling import poll
+from vcsched.client.submit.options import described
+from vcsched.client.submit.submission import create, prepare
+from vcsched.client.wait.results import Result
+from vcsched.client.wait.waiting import GOALS, wait_for
+from vcsched.client.workloads.cancellation import cancellation
+from vcsched.client.workloads.finding import Found, find_one, served_kinds
+from vcsched.client.workloads.identity import Job, job_of, same_job, target_of, timeline_of
 
 ARRIVAL_S = 5.0
 """How long to keep asking the scheduler about a new job that it has not seen yet."""
 
-_log = logging.getLogger("vcsched.client")
 
 Path = str | os.PathLike[str]
-
-
-@click.command()
-@NAMESPACE
-@asking.SCHEDULER
-def _connection(**_: str) -> None:
-    """A click command that only parses the connection options, which all methods of `Client` share."""
 
 
 class Client:
@@ -68,18 +62,23 @@ class Client:
         daemon: str | None = None,
         token: str | None = None,
     ) -> None:
-        cluster = {"kubeconfig": kubeconfig, "context": context, "scheduler-namespace": scheduler_namespace}
-        with _translated():
-            self._words = words_of(cluster | {"daemon": daemon, "token": token})
-        with self._call() as given:
-            self._daemon, self._token = given["daemon"], given["token"]
+        if kubeconfig is not None and not os.path.isfile(kubeconfig):
+            raise KubeconfigPathError(f"kubeconfig is {os.fspath(kubeconfig)!r}, which is no file")
+        self._connection = Connection(
+            kubeconfig=os.fspath(kubeconfig or ""),
+            context=context or "",
+            scheduler_namespace=scheduler_namespace or os.environ.get("VCSCHED_NAMESPACE", ""),
+            daemon=os.environ.get("VCSCHED_DAEMON", "") if daemon is None else daemon,
+            token=os.environ.get("VCSCHED_TOKEN", "") if token is None else token,
+        )
+        with self._call():
             self.namespace: str = checked_name(namespace or default_namespace(), "namespace")
 
     def submit(
         self,
         command: Sequence[str | float | os.PathLike[str]] = (),
         *,
-        image: str,
+        image: str | None = None,
         name: str | None = None,
         pods: int | None = None,
         gpus: int | None = None,
@@ -108,21 +107,26 @@ class Client:
             "memory": memory, "time": limit, "queue": queue, "retries": retries, "array": array, "after": after,
             "env": env, "label": labels, "volume": volumes, "file": files, "script": script,
         }  # fmt: skip
-        with _translated():
-            words = [f"--namespace={self.namespace}", *words_of(named), *listed_words("options", options, ["--force"])]
-            words += ["--", *listed_words("command", command, ["python", "train.py"])]
-        with self._call(submit, words, otherwise=RefusedError) as wanted:
-            return submitted(wanted)
+        given = options_of(named | {"namespace": self.namespace}, options)
+        chosen = {field: given.pop(name) for name, field in CONNECTION.items() if name in given}
+        words = listed_words("command", command, ["python", "train.py"])
+        with self._call(**{field: tuple(each) if field == "as_groups" else each[-1] for field, each in chosen.items()}):
+            spec = described(given, words, may_read_input=False)
+            with connected(otherwise=RefusedError) as cluster:
+                submitted = create(prepare(spec, cluster), cluster)
+            if submitted.has_warning:  # an estimate would take seconds
+                submitted.say_start()
+            return job_of(submitted.found)
 
     def jobs(self, *, selector: str = "", queue: str = "", ended: bool = False) -> list[Status]:
         """List the jobs that have not ended, as `vcsched jobs` does. `ended` adds ended jobs from the history."""
         query = {"namespace": self.namespace, "selector": selector, "queue": queue}
         with self._call():
             if ended:
-                answer = recorded_jobs(self._daemon, self._token, query | {"state": "", "user": "", "until": ""}, 0)
+                answer = recorded_jobs(query | {"state": "", "user": "", "until": ""}, 0)
                 warn_of_gaps(answer, first_submission(answer["jobs"]))
             else:
-                answer = asking.ask(self._daemon, self._token, "/jobs", query)
+                answer = asking.ask("/jobs", query)
                 if more := answer["count"] - len(answer["jobs"]):
                     say(f"Warning: the list lacks {more:,} jobs; narrow it with a selector or a queue")
             return list(map(status_of, answer["jobs"]))
@@ -134,8 +138,8 @@ class Client:
             try:
                 with connected() as cluster:
                     found = same_job(job, find_job(cluster, job.kind, job.namespace, job.name))
-            except asking.NotFoundError, click.UsageError:
-                return explanation_of(timeline_of(job, self._daemon, self._token))
+            except NotFoundError, UsageError:
+                return explanation_of(timeline_of(job))
             return explanation_of(self._about(job_of(found)))
 
     def wait(
@@ -163,7 +167,7 @@ class Client:
             raise InvalidError(f"jobs is {jobs!r}; give a list of jobs")
         awaited = list(jobs)  # a generator may submit them
         with self._call():
-            results = wait_for(list(map(self._job, awaited)), until, timeout_s, self._daemon, self._token)
+            results = wait_for(list(map(self._job, awaited)), until, timeout_s)
         if late := [each for each in results if each.state not in GOALS[until]]:
             others = f" ({len(late):,} jobs are late)" if late[1:] else ""
             raise WaitTimeoutError(f"the time is up, and {late[0].message}{others}", results)
@@ -172,8 +176,7 @@ class Client:
     def logs(self, job: Job | str, *, rank: int | None = None, tail: int | None = None) -> dict[str, str]:
         """Return each pod's output so far, or nothing if the job has not started.
 
-        The keys are the prefixes that `vcsched logs` prints: "0", "1" and so on for a job from `submit`. Kubernetes
-        deletes a log with its pod.
+        The keys are the prefixes that `vcsched logs` prints: "0", "1" and so on for a job from `submit`.
         """
         if min(rank or 0, tail or 0) < 0:
             raise InvalidError(f"rank is {rank} and tail is {tail}; neither may be negative")
@@ -183,10 +186,8 @@ class Client:
             lines.setdefault(source, []).append(f"{line}\n")
 
         with self._call(), connected() as cluster:
-            job = self._job(job)
-            live = Progress(cluster.client, same_job(job, find_job(cluster, job.kind, job.namespace, job.name)), rank)
-            if not cluster.run(Logs(live, follow=False, tail=tail, write=write).print(waits=False)):
-                raise asking.NotFoundError(f"no log of {job} can be read; `explain` says how it has ended")
+            if not read_output(cluster, job := self._job(job), Wanted(write, rank, tail), waits=False)[1]:
+                raise NotFoundError(f"no log of {job} can be read; `explain` says how it has ended")
         return {source: "".join(each) for source, each in lines.items()}
 
     def cancel(self, job: Job | str, *, reason: str = "") -> None:
@@ -196,7 +197,7 @@ class Client:
 
     def _job(self, job: Job | str) -> Job:
         if not isinstance(job, Job | str):
-            raise click.UsageError(f"{job!r} is no job; give a Job or its name")
+            raise UsageError(f"{job!r} is no job; give a Job or its name")
         kind, name = kind_and_name((str(job),))
         if isinstance(job, str):
             return Job(self.namespace, kind, name)
@@ -210,43 +211,17 @@ class Client:
         """
 
         def look() -> Any:
-            answer = look_up(target_of(job), str(job), job.namespace, self._daemon, self._token, trial="", ended=True)
+            answer = look_up(target_of(job), str(job), job.namespace, trial="", ended=True)
             if is_timeline(answer) and job.uid not in ("", answer["job"]["uid"]):
-                raise asking.NotFoundError(f"the scheduler does not know {job} in namespace {job.namespace}")
+                raise NotFoundError(f"the scheduler does not know {job} in namespace {job.namespace}")
             return answer
 
-        return poll(look, ARRIVAL_S, 0.2, despite=lambda error: isinstance(error, asking.NotFoundError))
+        return poll(look, ARRIVAL_S, 0.2, despite=lambda error: isinstance(error, NotFoundError))
 
-    @contextmanager
-    def _call(
-        self, command: click.Command = _connection, words: Sequence[str] = (), otherwise: type[Error] = Error
-    ) -> Iterator[dict[str, Any]]:
-        """Set up the context in which a client method runs code of the command line.
-
-        Parse the client's connection options and `words` as arguments of `command`, and yield the parsed values. Inside
-        the `with` block, the command's click context is the current context, and errors are translated into the
-        client's exceptions.
-        """
-        with (
-            _translated(otherwise),
-            notes_to(_note),
-            command.make_context("vcsched", [*self._words, *words], help_option_names=[]) as context,
-        ):
-            yield context.params
+    def _call(self, **changes: Any) -> AbstractContextManager[None]:
+        """Set up the connection for one call. Each call has its own copy, since threads may share the client."""
+        return using(replace(self._connection, **changes))
 
 
 def _object_of(cluster: Cluster, job: Job) -> Found:
     return same_job(job, find_one(cluster, served_kinds(cluster), job.kind, job.namespace, job.name))
-
-
-@contextmanager
-def _translated(otherwise: type[Error] = Error) -> Iterator[None]:
-    try:
-        yield
-    except click.ClickException as error:
-        raise class_of(error, otherwise)(error.format_message()) from None
-
-
-def _note(line: str) -> None:
-    text = line.removeprefix("Warning: ")
-    _log.log(logging.INFO if text == line else logging.WARNING, "%s", text)

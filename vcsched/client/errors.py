@@ -1,22 +1,26 @@
-"""The client's exceptions, and the mapping from the commands' errors to these exceptions."""
+"""The client's exceptions. Each message is one line that says what to do next."""
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
-import click
-
-from vcsched.cli.client import asking
-from vcsched.cli.client.leader import NoSchedulerError
-from vcsched.cli.client.service_proxy import NoAccessError
-from vcsched.cli.wait.results import Result
-from vcsched.kube.http.errors import ApiError, LoginError
+if TYPE_CHECKING:
+    from vcsched.client.wait.results import Result
 
 
 class Error(Exception):
     """The base class of the client's exceptions."""
 
+    def __init__(self, message: str) -> None:
+        super().__init__(message)
+        self.message = message
+
 
 class InvalidError(Error, ValueError):
     """An argument or a script is wrong."""
+
+
+class UsageError(InvalidError):
+    """An argument has a wrong form, or contradicts another. A command then points to its help."""
 
 
 class NotFoundError(Error):
@@ -27,11 +31,16 @@ class AccessError(Error):
     """The kubeconfig cannot be used, or the user lacks a right."""
 
 
-class _KubeconfigPathError(AccessError, InvalidError):
-    """Raised when the argument `kubeconfig` names no readable file.
+class KubeconfigPathError(AccessError, InvalidError):
+    """The argument `kubeconfig` names no file."""
 
-    Callers can catch it as `AccessError` or as `InvalidError`.
-    """
+
+class NotAllowedError(AccessError):
+    """The scheduler does not let the caller ask about the namespace."""
+
+
+class NoAccessError(AccessError):
+    """The user may not reach the scheduler's Service, or has named a namespace in which no scheduler runs."""
 
 
 class RefusedError(Error):
@@ -42,35 +51,17 @@ class UnavailableError(Error):
     """The API server, the scheduler or the history does not answer."""
 
 
+class NotReadyError(UnavailableError):
+    """The scheduler says that it or the history cannot answer for the time being."""
+
+
+class NoSchedulerError(UnavailableError):
+    """The cluster has no scheduler pod, or nothing answers at the scheduler's address."""
+
+
 class WaitTimeoutError(Error, TimeoutError):
     """A wait has timed out. The jobs are not cancelled, and `results` has the current state of each."""
 
     def __init__(self, message: str, results: Sequence[Result] = ()) -> None:
         super().__init__(message)
         self.results = list(results)
-
-
-_BY_CLASS: tuple[tuple[tuple[type[BaseException], ...], type[Error]], ...] = (
-    ((click.UsageError, asking.WrongUseError), InvalidError),
-    ((asking.NotFoundError,), NotFoundError),
-    ((asking.NotAllowedError, NoAccessError, LoginError), AccessError),
-    ((asking.UnavailableError, NoSchedulerError, OSError), UnavailableError),
-)
-
-
-def class_of(error: BaseException | None, otherwise: type[Error]) -> type[Error]:
-    """Return the client's exception class for an error of a command, or `otherwise` if none fits.
-
-    An error that only wraps another in a message is classified by the wrapped error.
-    """
-    if isinstance(error, click.BadParameter) and error.param is not None and error.param.name == "kubeconfig":
-        return _KubeconfigPathError
-    while isinstance(error, click.ClickException | LoginError | OSError):
-        if found := next((ours for theirs, ours in _BY_CLASS if isinstance(error, theirs)), None):
-            return found
-        error = error.__context__
-    if not isinstance(error, ApiError):
-        return otherwise
-    if error.status == 401 or error.forbidden_by_role:
-        return AccessError
-    return UnavailableError if error.worth_a_retry and error.status != 409 else otherwise

@@ -54,7 +54,6 @@ class _Resources(Wire, frozen=True, kw_only=True):
 
 class _ContainerSpec(Wire, frozen=True, kw_only=True):
     name: str = ""
-    command: tuple[str, ...] = ()
     restart_policy: str = ""
     resources: _Resources = part(_Resources)
 

@@ -132,7 +132,7 @@ async def _serve_all(
     asker = Asker(scheduling, scheduling.io.read, options.caller_namespace)
     stored = await _stored_certificate(options, scheduling)
     own = partial(read_certificate, options.secure_cert_dir) if options.secure_cert_dir else lambda: stored
-    history = HistoryProxy(options.history_url, options.history_token_file, asker.listable, own)
+    history = HistoryProxy(options.history_url, options.history_token_file, asker.listable, own, asker.with_logs)
     if options.history_url:
         recalling = keep_recalling(lambda: scheduling.cache.part(Dependencies).has_absent, asker.ask, history.timeline)
         stack.callback(asyncio.create_task(recalling).cancel)

@@ -143,8 +143,8 @@ class JobPage(Answer, kw_only=True):
 class Run(Part, kw_only=True):
     """One pod's time on a node.
 
-    - `reason`: "" while the pod runs. Afterwards it is Completed, Evicted, Deleted, Unknown, or a reason from the
-      kubelet such as OOMKilled.
+    - `reason`: "" while the pod runs. Afterwards it is Completed, Evicted, Deleted, Requeued, Unknown, or a reason
+      from the kubelet such as OOMKilled.
     - `task`: the pod's task number in an array.
     """
 
@@ -163,7 +163,7 @@ class Run(Part, kw_only=True):
 class Entry(Part, kw_only=True):
     """One entry in a job's timeline.
 
-    - `what`: submitted, waiting, started, failure, evicted, disrupted, idle, suspended or ended.
+    - `what`: submitted, waiting, started, failure, evicted, disrupted, requeued, idle, suspended or ended.
     - `message`: the full description, to be printed after `what`.
     - `reason`: for an eviction, the cause.
     - `beneficiary`: for an eviction, the "namespace/name" of the job that got the resources. It is "another job" if the
@@ -203,6 +203,25 @@ class Timeline(Answer, kw_only=True):
     runs: list[Run]
     run_count: int
     outcome: Job | None = None
+
+
+class LastLines(Part, kw_only=True):
+    """The end of the log of one pod of `submit` that has not succeeded. `uid` is the pod's."""
+
+    uid: str
+    pod: str
+    task: int | None = None
+    last_lines: str
+
+
+class Output(Part, kw_only=True):
+    """The answer to `/history/output`, which takes the parameters of `/history/job`. The caller must be allowed to read
+    the logs of the namespace. `keptOutput` says where the job has kept its output on a volume."""
+
+    uid: str
+    kind: str
+    kept_output: str
+    runs: list[LastLines]
 
 
 class Bucket(Part, kw_only=True):

@@ -33,6 +33,7 @@ class RunRecord(msgspec.Struct, kw_only=True):
     - `evicted`: the time of the eviction. It is the same for all pods of one eviction.
     - `lost_since`: an evicted pod loses the work that it did after this time.
     - `devices`: how many of each accelerator resource the pod holds. It is None in a row of format 1 or 2.
+    - `last_lines`: the end of the log, if the pod is one of `submit` and has not succeeded.
     """
 
     uid: str
@@ -54,6 +55,7 @@ class RunRecord(msgspec.Struct, kw_only=True):
     lost_since: float = OPEN
     cause: str = ""
     beneficiary: str = ""
+    last_lines: str | None = None
     is_tracked: bool = False
 
 
@@ -152,6 +154,7 @@ class JobRecord(msgspec.Struct, kw_only=True):
     - `created`: like `submitted`, but always by the API server's clock. It is None in a row of format 1 or 2.
     - `resumed`: the time of the job's first start after its last eviction.
     - `booked_since`: the start of the job's last `Booking`, or 0 if it has none.
+    - `kept_output`: the annotation `keys.KEPT_OUTPUT` of its pods.
     - `notes`: the timeline entries that cannot be derived from the records of the job's pods.
     """
 
@@ -181,6 +184,7 @@ class JobRecord(msgspec.Struct, kw_only=True):
     roles: list[Role] = []
     notes: list[Entry] = []
     progress: Progress = msgspec.field(default_factory=Progress)
+    kept_output: str | None = None
     is_outside: bool = False
     is_tracked: bool = False
 

@@ -18,7 +18,7 @@ from vcsched.history.store.database import described
 from vcsched.history.store.listing import export, job_page
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.readings import gpu_loads
-from vcsched.history.store.timeline import timeline
+from vcsched.history.store.timeline import output, timeline
 from vcsched.history.store.usage import usage
 
 log = logging.getLogger(__name__)
@@ -26,6 +26,7 @@ log = logging.getLogger(__name__)
 ANSWERS: dict[str, Callable[[Query], object]] = {
     "jobs": job_page,
     "job": timeline,
+    "output": output,
     "usage": usage,
     "export": export,
     "gpus": gpu_loads,

@@ -135,13 +135,15 @@ class IO:
         """GET one object of a kind that is not watched. Raises `ApiError`."""
         return self.call(self._client.get(path, timeout_s=timeout_s))
 
-    def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
+    def listable(
+        self, token: str, namespaces: Collection[str], caller_namespace: str = "", of_logs: bool = False
+    ) -> list[str] | None:
         """Return the namespaces among `namespaces` in which the owner of `token` may list jobs.
 
-        Return None if the owner may list them cluster-wide. For `caller_namespace`, see `reviews.listable`. Raises
+        Return None if the owner may list them cluster-wide. For the other arguments, see `reviews.listable`. Raises
         `ApiError`.
         """
-        return self.call(reviews.listable(self._client, token, namespaces, caller_namespace))
+        return self.call(reviews.listable(self._client, token, namespaces, caller_namespace, of_logs))
 
     def certificate(self, secret: str) -> bytes:
         """Return the certificate and key in a Secret, as `certificates.from_secret` does."""

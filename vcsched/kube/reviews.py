@@ -6,6 +6,7 @@ a namespace may also learn why one of them is pending. The right to list any one
 
 import asyncio
 from collections.abc import Collection
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -28,11 +29,11 @@ _JOBS = (("batch", "jobs"), (SCHEDULING_GROUP, "podgroups"), ("batch.volcano.sh"
 
 
 async def listable(
-    client: Client, token: str, namespaces: Collection[str], caller_namespace: str = ""
+    client: Client, token: str, namespaces: Collection[str], caller_namespace: str = "", of_logs: bool = False
 ) -> list[str] | None:
     """Return the namespaces among `namespaces` in which the owner of `token` may list jobs.
 
-    Return None if the owner may list them cluster-wide.
+    Return None if the owner may list them cluster-wide. With `of_logs`, the right to read logs is checked instead.
 
     `caller_namespace` is the namespace of the ServiceAccount `caller_tokens.ACCOUNT`. For a token of that account, the
     permissions checked are those of the user who is named in the token.
@@ -44,13 +45,14 @@ async def listable(
         raise ApiError(403, UNKNOWN_TOKEN, "the cluster does not know this token: it may have expired")
     if user.get("username") == f"system:serviceaccount:{caller_namespace}:{ACCOUNT}":
         user = await _named_user(client, token, caller_namespace)
-    if await _may_list(client, user, ""):
+    may = partial(_may_read_logs if of_logs else _may_list, client, user)
+    if await may(""):
         return None
     in_turn = asyncio.Semaphore(AT_ONCE)
 
     async def asked(namespace: str) -> bool:
         async with in_turn:
-            return await _may_list(client, user, namespace)
+            return await may(namespace)
 
     names = sorted(namespaces)
     return [name for name, may in zip(names, await asyncio.gather(*map(asked, names)), strict=True) if may]
@@ -102,6 +104,11 @@ async def _may_list(client: Client, user: User, namespace: str) -> bool:
         if await _may(client, user, resourceAttributes=attributes):
             return True
     return False
+
+
+async def _may_read_logs(client: Client, user: User, namespace: str) -> bool:
+    attributes = {"verb": "get", "resource": "pods", "subresource": "log", "namespace": namespace}
+    return await _may(client, user, resourceAttributes=attributes)
 
 
 async def _may(client: Client, user: User, **attributes: dict[str, str]) -> bool:

@@ -137,6 +137,7 @@ class Job:
         "release_note",
         "released",
         "releasing_placed",
+        "requeued",
         "reserved",
         "reserved_by_guess",
         "restored",
@@ -165,9 +166,10 @@ class Job:
         self.bare = False  # a group in the cache only, for pods without PodGroup (`barePods`)
         self.derived: Derived | None = None  # set if `obj` is derived from other objects, and not in the API
         self.uid = ""
-        self.created = 0.0  # when it began to wait for resources: not before `released`
+        self.created = 0.0  # when it began to wait for resources: not before `released` and `requeued`
         self.awaited: Why | None = None  # the other jobs for which it is kept out of its queue
         self.released = 0.0  # the unix time at which it stopped waiting for other jobs
+        self.requeued = 0.0  # the unix time at which it last went back to its queue
         self.queued_since = 0.0  # `created` of the job that it replaces
         self.queue: Queue | None = None  # set while attached
         self.named_queue = ""  # the queue that it asks for; "" while it lacks its PodGroup

@@ -11,6 +11,7 @@ from vcsched.kube import keys
 from vcsched.kube.workloads.interruptions import was_interrupted
 from vcsched.kube.workloads.kinds import MINIMUM_ANNOTATIONS
 from vcsched.kube.workloads.outline import number_in
+from vcsched.kube.workloads.runs import is_requeued
 from vcsched.kube.workloads.status import CANCELLED as CANCELLED
 from vcsched.kube.workloads.status import COMPLETED as COMPLETED
 from vcsched.kube.workloads.status import FAILED as FAILED
@@ -203,13 +204,15 @@ def pod_state(pod: Pod) -> str:
     """Return whether a pod is Pending, Starting, Running, Terminating, Completed, Failed, Evicted or Deleted.
 
     An interrupted pod has not completed, whatever its exit code. One that the kubelet has evicted has failed, because
-    it stays, and keeps a new pod from taking its name.
+    it stays, and keeps a new pod from taking its name. One whose job has gone back to its queue counts as deleted.
     """
     phase, is_deleted = pod.status.phase, pod.metadata.deletion_timestamp is not None
     if phase not in ("Succeeded", "Failed"):
         if is_deleted:
             return TERMINATING
         return PENDING if not pod.spec.node_name else RUNNING if phase == "Running" else STARTING
+    if phase == "Failed" and is_requeued(pod.status.conditions):
+        return DELETED
     if not was_interrupted(pod):
         return COMPLETED if phase == "Succeeded" else FAILED
     return removal_of(pod) if is_deleted else FAILED
@@ -231,7 +234,7 @@ class Attempt(NamedTuple):
 
     - `failures`: how often the index has failed before.
     - `is_excused`: a failure of this pod uses no retry.
-    - `is_out_of_time`: it has reached a time limit, after which its index never runs again.
+    - `is_out_of_time`: it has reached a time limit, and its index never runs again.
     """
 
     created: float
@@ -257,7 +260,8 @@ def attempt_of(pod: Pod) -> Attempt:
         pod_state(pod) == FAILED,
         number_in(meta.annotations.get(keys.INDEX_FAILURES)) or 0,
         any((each.type, each.status) == (keys.OWN_FAILURE, "False") for each in pod.status.conditions),
-        any((each.type, each.status) == (keys.TIME_LIMIT_REACHED, "True") for each in pod.status.conditions),
+        any((each.type, each.status) == (keys.TIME_LIMIT_REACHED, "True") for each in pod.status.conditions)
+        and not is_requeued(pod.status.conditions),
     )
 
 

@@ -224,3 +224,15 @@ class World(CardObjects):
         value = options.get("priority", self._classes.get(name))
         if value is not None:
             spec["priority"] = value
+
+
+def with_runner(namespace: str = "volcano-system") -> list[Obj]:
+    """Return the scheduler's Namespace, and the PodTemplate from which `submit` reads the image of its runner."""
+    meta, pod = (
+        {"name": "vcsched-runner", "namespace": namespace},
+        {"containers": [{"name": "runner", "image": "vcsched"}]},
+    )
+    return [
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}},
+        {"apiVersion": "v1", "kind": "PodTemplate", "metadata": meta, "template": {"spec": pod}},
+    ]

@@ -36,6 +36,10 @@ rules:
   resources: [limitranges, resourcequotas]
   verbs: [list]
 - apiGroups: ['']
+  resources: [serviceaccounts]
+  resourceNames: [default]
+  verbs: [get]
+- apiGroups: ['']
   resources: [pods/exec]
   verbs: [get, create]
 ---

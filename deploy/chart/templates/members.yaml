@@ -32,6 +32,8 @@ rules:
   # submit fits a job to the namespace's Pod Security label and limits. A RoleBinding opens only its own Namespace.
   - { apiGroups: [""], resources: [namespaces], verbs: [get] }
   - { apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list] }
+  # submit repeats its pull secrets, if a pod needs another one for the runner's image.
+  - { apiGroups: [""], resources: [serviceaccounts], resourceNames: [default], verbs: [get] }
   # shell
   - { apiGroups: [""], resources: [pods/exec], verbs: [get, create] }
 {{- $services := include "vcsched.metadata" (merge (dict "cluster" true "suffix" "-services") $user) }}

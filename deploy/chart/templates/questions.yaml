@@ -33,6 +33,8 @@ rules:
     resources: [services/proxy]
     resourceNames: ["https:vcsched-tls:https", "https:vcsched-tls-all:https"]
     verbs: [get, create]
+  # runner.yaml
+  - { apiGroups: [""], resources: [podtemplates], resourceNames: [vcsched-runner], verbs: [get] }
   # caller.yaml
   - { apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [vcsched-caller], verbs: [create] }
 ---

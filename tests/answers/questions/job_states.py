@@ -4,7 +4,7 @@ import msgspec
 
 from tests.support.workloads.world import WorkloadWorld
 from vcsched.answers.questions.explain import explain
-from vcsched.cli.explain import podgroup
+from vcsched.client.explain import podgroup
 
 
 def explained(world: WorkloadWorld, kind: str) -> str:

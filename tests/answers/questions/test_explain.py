@@ -4,7 +4,8 @@ import pytest
 
 from tests.support.answers.explaining import ask
 from tests.support.harness import SessionWorld
-from vcsched.cli.explain import node, pod, podgroup, queue, waiting
+from vcsched.cli.explain import node, queue, waiting
+from vcsched.client.explain import pod, podgroup
 from vcsched.simulator.minting import owner_reference
 
 

@@ -13,7 +13,8 @@ from vcsched.answers.questions.queues import queues
 from vcsched.answers.questions.waiting import namespaces
 from vcsched.cli import nodes as nodes_command
 from vcsched.cli import queues as queues_command
-from vcsched.cli.explain import node, pod, podgroup, queue, waiting
+from vcsched.cli.explain import node, queue, waiting
+from vcsched.client.explain import pod, podgroup
 from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.server import Asked
 from vcsched.daemon.http.sight import AllBut, Sight

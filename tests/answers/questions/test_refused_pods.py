@@ -16,8 +16,8 @@ from vcsched.answers.questions.waiting import waiting
 from vcsched.answers.trials.listing import listing
 from vcsched.answers.trials.when import when
 from vcsched.cli import jobs
-from vcsched.cli.explain import podgroup
 from vcsched.cli.when import _lines
+from vcsched.client.explain import podgroup
 
 pytestmark = pytest.mark.slow
 

@@ -7,8 +7,8 @@ from tests.support.answers.explaining import ask
 from tests.support.daemon.callers import Caller
 from tests.support.harness import SessionWorld
 from vcsched.answers.questions.waiting import waiting
-from vcsched.cli.explain import podgroup
 from vcsched.cli.explain.waiting import lines
+from vcsched.client.explain import podgroup
 from vcsched.kube.keys import HUB_USER
 
 

@@ -7,7 +7,7 @@ import pytest
 from tests.support.harness import SessionWorld
 from vcsched.answers.trials.ahead import ahead
 from vcsched.answers.trials.branch import Branch
-from vcsched.cli.explain import words
+from vcsched.client.explain import words
 
 pytestmark = pytest.mark.slow
 

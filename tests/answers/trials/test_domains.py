@@ -13,8 +13,8 @@ from tests.support.racks import RACK, WHOLE_NODE
 from vcsched.answers.questions.node_map import nodes
 from vcsched.answers.trials import plan
 from vcsched.answers.trials.branch import Branch
-from vcsched.cli.explain import podgroup
 from vcsched.cli.plan import job_lines
+from vcsched.client.explain import podgroup
 from vcsched.simulator.world import World
 
 pytestmark = pytest.mark.slow

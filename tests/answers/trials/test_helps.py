@@ -11,7 +11,7 @@ from tests.support.harness import SessionWorld
 from tests.support.mixed_gpus import DEAD, GPU, GUIDE, Mixed
 from vcsched.answers.trials.branch import Branch
 from vcsched.answers.trials.outcome import what_helps
-from vcsched.cli.explain import words
+from vcsched.client.explain import words
 
 pytestmark = pytest.mark.slow
 

@@ -17,8 +17,8 @@ from vcsched.answers.trials.listing import listing
 from vcsched.answers.trials.outcome import what_helps
 from vcsched.cli import jobs
 from vcsched.cli.explain import waiting as waiting_text
-from vcsched.cli.explain import words
 from vcsched.cli.when import _lines
+from vcsched.client.explain import words
 from vcsched.kube.keys import MIN_RUNTIME
 
 pytestmark = pytest.mark.slow

@@ -21,11 +21,11 @@ from tests.support.workloads.world import WorkloadWorld
 from vcsched import formats
 from vcsched.answers.questions.schema import ANSWERS
 from vcsched.answers.recorder import Recorder
-from vcsched.cli.client import asking
 from vcsched.cli.replay.command import replay
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.client.access import asking
 from vcsched.conf.reader import parse
 from vcsched.kube import keys
 from vcsched.reporting.dump.dump import dump_json

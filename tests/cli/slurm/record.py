@@ -1,17 +1,24 @@
 """Records what real Slurm makes of generated directives and `srun` options, in `answers.jsonl`.
 
+It also records the output and the status of each of the `scripts`, in `results.json`. With the argument `scripts`, it
+records only those.
+
 Run `python -m tests.cli.slurm.record` as root, with Debian's slurmctld, slurmd, slurm-client and iproute2.
 """
 
 import itertools
 import json
 import subprocess
+import sys
+import tempfile
 import time
 from pathlib import Path
 
 from tests.cli.slurm.real import slurm
+from tests.cli.slurm.scripts import SCRIPTS, whole
 
 ANSWERS = Path(__file__).with_name("answers.jsonl")
+RESULTS = ANSWERS.with_name("results.json")
 OF_JOB = (
     "SLURM_NNODES", "SLURM_JOB_NODELIST", "SLURM_NTASKS", "SLURM_NTASKS_PER_NODE", "SLURM_GPUS_ON_NODE", "SLURM_GPUS",
     "SLURM_GPUS_PER_NODE", "SLURM_GPUS_PER_TASK", "SLURM_CPUS_ON_NODE", "SLURM_JOB_GPUS", "CUDA_VISIBLE_DEVICES",
@@ -75,8 +82,23 @@ def _ask(home: Path, directives: str, options: str) -> dict[str, list[str]]:
     return answer_in(output.read_text())
 
 
+def _result(home: Path, body: str) -> dict[str, object]:
+    folder = Path(tempfile.mkdtemp(dir=home))
+    words = ["sbatch", "--wait", "-o", folder / ".output"]
+    done = subprocess.run(words, input=whole(body), text=True, capture_output=True, cwd=folder, check=False)
+    return {"output": (folder / ".output").read_text(), "status": done.returncode}
+
+
 def main() -> None:
-    with slurm() as home, ANSWERS.open("w") as file:
+    with slurm() as home:
+        results = {name: _result(home, body) for name, body in SCRIPTS.items()}
+        RESULTS.write_text(json.dumps(results, indent=1) + "\n")
+        if sys.argv[1:] != ["scripts"]:
+            _record_answers(home)
+
+
+def _record_answers(home: Path) -> None:
+    with ANSWERS.open("w") as file:
         print(json.dumps({"version": subprocess.getoutput("sbatch --version")}), file=file)
         for directives, options in cases():
             answer = {"sbatch": directives, "srun": options} | _ask(home, directives, options)

@@ -54,11 +54,11 @@ def test_a_job_has_slurms_nodes_and_tasks_and_no_fewer_gpus(nodes):
         if job.done.exit_code:  # pods are equal, and Slurm's nodes need not be
             assert ("cannot be divided" in job.refusal, 8 % int(theirs["SLURM_NNODES"]) > 0) == (True, True), case
             continue
-        pods, ours = job.job["spec"]["completions"], {each["name"]: each.get("value") for each in job.container["env"]}
+        pods, ours = job.job["spec"]["completions"], job.plan.slurm
         if nodes == "-N2-4 " and 2 <= pods < int(theirs["SLURM_NNODES"]):  # an idle Slurm takes the most of a range
             continue
         gpus, tasks = job.container["resources"].get("limits", {}).get("nvidia.com/gpu", 0), len(answer["task"])
-        assert (pods, ours["SLURM_NTASKS"]) == (int(theirs["SLURM_NNODES"]), str(tasks)), case
+        assert (pods, ours.tasks) == (int(theirs["SLURM_NNODES"]), tasks), case
         assert gpus * pods == gpus_in_all(answer) or (tasks % pods and gpus * pods > gpus_in_all(answer)), case
         compared += 1
     assert compared > len(answers) / 3
@@ -85,11 +85,7 @@ def comparable(answer, theirs):
     return job, answer["step"], [re.sub(" -$", f" {all_gpus}", each) for each in answer["task"]]
 
 
-def uses_all_nodes(answer):
-    return answer["step"][0].split()[-3] == of_job(answer)["SLURM_JOB_NODELIST"]
-
-
-_STEPS = [each for each in STARTED if each["srun"] and "-N3" not in each["sbatch"] and uses_all_nodes(each)]
+_STEPS = [each for each in STARTED if each["srun"] and "-N3" not in each["sbatch"]]
 _PLAIN = [each for each in STARTED if not each["srun"] and is_even(each)]
 
 
@@ -97,12 +93,12 @@ _PLAIN = [each for each in STARTED if not each["srun"] and is_even(each)]
 @pytest.mark.parametrize("answer", [*_PLAIN[::7], *_STEPS[::2]], ids=lambda each: f"{each['sbatch']}; {each['srun']}")
 def test_each_task_has_slurms_variables(answer):
     job = submitted(answer)
-    outputs, codes = zip(*(job.run(index) for index in range(job.job["spec"]["completions"])), strict=True)
-    ours = answer_in("".join(outputs))
+    output, code = job.run()
+    ours = answer_in(output)
 
     if (per_node := re.fullmatch(r"(-N\S+ )?--ntasks-per-node=(\d)", answer["srun"])) and "-c4" not in answer["sbatch"]:
         # Slurm 22.05 overrules this option with the job's count of tasks; a pod follows it.
-        assert len(ours["task"]) == int(per_node[2]) * len(codes)
+        assert len(ours["task"]) == int(per_node[2]) * job.job["spec"]["completions"]
     else:
         assert comparable(ours, answer) == comparable(answer, answer)
-    assert set(codes) == {0}
+    assert code == 0

@@ -1,13 +1,8 @@
 """--signal reaches the processes that it reaches in Slurm, and --grace-period sets the pod's."""
 
-import os
-import time
-from pathlib import Path
-
 import pytest
 
-from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from tests.cli.shells import SHELLS
+from tests.cli.container import Submitted, _at_home, skip_time, write  # noqa: F401
 from vcsched.cli.update import changes
 
 WAITS = """
@@ -23,49 +18,44 @@ child and child.wait()
 
 
 @pytest.fixture(autouse=True)
-def _alarm_clock(_at_home, tmp_path, monkeypatch):  # noqa: F811
-    """`sleep` notes a long delay, and then lasts until the test lets it end."""
+def _program(_at_home):  # noqa: F811
     write("waits.py", WAITS)
-    waits = f'case $1 in ??*[0-9][0-9]) echo $1 >{tmp_path}/delay; exec cat {tmp_path}/due;; esac\nexec /bin/sleep "$@"'
-    write(tmp_path / "bin/sleep", f"#!/bin/sh\n{waits}", 0o755)
-    os.mkfifo(tmp_path / "due")
-    monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
 
 
-def warned(job, processes, shell="sh", age_s=0):
-    """Return the log and the exit code, if the time comes when that many processes are up."""
-    with job.start(0, shell, age_s=age_s) as process:
-        assert [process.stdout.readline() for _ in range(processes)] == ["up\n"] * processes
-        Path("../due").write_text("")
-        return sorted(process.stdout.read().splitlines()), process.wait()
+def warned(job, processes, due_s):
+    """Return the log and the exit code, if the signal is due `due_s` after the pods' start.
+
+    The runner's clock jumps to that time once `processes` are up, so the test does not depend on their speed.
+    """
+    with job.gang(age_s=due_s - 1000) as (first, *_):
+        assert [first.stdout.readline() for _ in range(processes)] == ["up\n"] * processes
+        skip_time(first, 1000)
+        return sorted(first.stdout.read().splitlines()), first.wait()
 
 
 @pytest.mark.slow
-@SHELLS
-def test_all_processes_of_the_tasks_get_the_signal_and_the_script_goes_on(shell):
-    write("t.sh", "#!/bin/bash\n#SBATCH -n2 -t 600 --signal=SIGUSR1@90\nsrun python3 waits.py task && echo ends")
+def test_the_time_counts_from_the_start_of_the_pod_and_follows_an_update():
+    job = Submitted("--file waits.py --time 1h --signal USR1@600 python3 waits.py command")
+    changes._limit(job.job["spec"]["template"], changes.TimeChange("+", 36000))
 
-    log, code = warned(Submitted("--file waits.py t.sh"), 4, shell)
+    assert warned(job, 1, 3600 + 36000 - 600) == (["command is warned"], 0)
+
+
+@pytest.mark.slow
+def test_all_processes_of_the_tasks_get_the_signal_and_the_script_goes_on():
+    write("t.sh", "#!/bin/bash\n#SBATCH -N2 -t 600 --signal=SIGUSR1@90\nsrun python3 waits.py task && echo ends")
+
+    log, code = warned(Submitted("--file waits.py t.sh"), 4, 36000 - 90)
 
     assert (log, code) == (["child is warned"] * 2 + ["ends"] + ["task is warned"] * 2, 0)
 
 
 @pytest.mark.slow
-@SHELLS
-def test_with_b_only_the_script_gets_it(shell):
+def test_with_b_only_the_script_gets_it():
     body = "trap 'echo script is warned; kill $!; wait $!; exit 5' USR1\nsrun python3 waits.py other 2>/dev/null & wait"
     write("t.sh", f"#!/bin/bash\n#SBATCH -t 600 --signal=B:USR1\n{body}")
 
-    assert warned(Submitted("--file waits.py t.sh"), 1, shell) == (["script is warned"], 5)
-
-
-def test_the_time_counts_from_the_start_of_the_pod_and_follows_an_update():
-    job = Submitted("--file waits.py --time 1h --signal USR1@600 python3 waits.py command")
-    changes._limit(job.job["spec"]["template"], changes.TimeChange("+", 36000))
-    before = time.time()
-
-    assert warned(job, 1, age_s=5000) == (["command is warned"], 0)
-    assert 0 <= 3600 + 36000 - 600 - 5000 - int(Path("../delay").read_text()) <= time.time() - before + 1
+    assert warned(Submitted("--file waits.py t.sh"), 1, 36000 - 60) == (["script is warned"], 5)
 
 
 @pytest.mark.parametrize(

@@ -23,7 +23,7 @@ from tests.support.plugins.fairshare_worlds import (
 from vcsched.answers.questions.podgroup import podgroup
 from vcsched.answers.questions.queues import queues
 from vcsched.cli import queues as queues_command
-from vcsched.cli.explain import words
+from vcsched.client.explain import words
 from vcsched.conf.reader import parse
 from vcsched.kube.keys import FAIRSHARE_WEIGHT
 from vcsched.kube.link import WriteConfigMap

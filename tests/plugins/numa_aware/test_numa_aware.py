@@ -7,7 +7,7 @@ import pytest
 
 from tests.support.plugins.numa_aware_worlds import CONF, SINGLE, NumaWorld
 from vcsched.answers.questions.explain import explain
-from vcsched.cli.explain import podgroup
+from vcsched.client.explain import podgroup
 from vcsched.kube import keys
 from vcsched.kube.link import Bind
 

@@ -2,30 +2,14 @@
 
 import pytest
 
+from tests.policies.time_limits.playing import play, runs
 from tests.support.e2e.daemon import CONFIGURATION
 from tests.support.workloads.operators import made, pod, template
 from tests.support.workloads.world import WorkloadWorld
 from tests.system.week.faults.marks import require, setting_up
 from vcsched.kube import keys
-from vcsched.kube.link import Notice, PodStatus, ReadConfigMap, Wrote
-from vcsched.kube.write import overlay
-from vcsched.simulator.storage.registry import stamp_of
 
 pytestmark = pytest.mark.slow
-
-
-def play(world, minutes):
-    """Let time pass in steps of five minutes, while the pods take the conditions that the scheduler writes."""
-    for _ in range(minutes // 5):
-        world.now += 300
-        first = len(world.writes)
-        world.create()
-        for write in world.writes[first:]:
-            found = isinstance(write, PodStatus) and world.made.get(write.name)
-            if found and overlay.pod_status(found, write, stamp_of(world.now)):
-                world.upsert([found])
-            if isinstance(write, Notice | ReadConfigMap):
-                world.cache.link.put(Wrote(write.no, ok=True))
 
 
 def submit(world, name):
@@ -33,11 +17,6 @@ def submit(world, name):
     job = made("batch/v1", "Job", name, {"template": given})
     world.create(job, member := pod(f"{name}-0", given, job))
     return job, member
-
-
-def runs(member):
-    conditions = {each["type"] for each in member["status"].get("conditions", ())}
-    return "nodeName" in member["spec"] and keys.STOPPED not in conditions
 
 
 @pytest.mark.parametrize("first_minutes", [100, 130])

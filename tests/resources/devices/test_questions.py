@@ -9,7 +9,8 @@ from tests.support.answers.explaining import ask
 from vcsched.answers.trials.branch import Branch
 from vcsched.answers.trials.plan import plan
 from vcsched.answers.trials.when import when
-from vcsched.cli.explain import pod, queue
+from vcsched.cli.explain import queue
+from vcsched.client.explain import pod
 from vcsched.simulator.devices import DRIVER
 
 JOB = """

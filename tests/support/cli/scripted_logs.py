@@ -6,8 +6,8 @@ from urllib.parse import parse_qsl, urlsplit
 import pytest
 from click.testing import CliRunner
 
-from vcsched.cli.logs import progress
 from vcsched.cli.main import main
+from vcsched.client.logs import progress
 from vcsched.simulator.cluster import kubeconfig
 
 RUNS = {"phase": "Running", "containerStatuses": [{"name": "main", "state": {"running": {"startedAt": "2026"}}}]}

@@ -12,12 +12,12 @@ from click.testing import CliRunner
 
 from tests.support.e2e.installation import as_installed
 from tests.support.workloads.operators import definition, made, pod, template
-from vcsched.cli.client import asking, leader
 from vcsched.cli.main import main
+from vcsched.client.access import asking, leader
 from vcsched.kube import keys
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
-from vcsched.simulator.world import World
+from vcsched.simulator.world import World, with_runner
 
 
 class Stage:
@@ -61,9 +61,8 @@ class Stage:
 def stage(tmp_path_factory, has_controllers):
     world = World()
     world.namespace("team")
-    world.namespace("volcano-system")
     world.nodes(3, cpu=8, resources={keys.NVIDIA_GPU: 4}, labels={keys.GPU_PRODUCT: "H100", "rack": ["a", "a", "b"]})
-    objects, replica_set = world.objects(), made("apps/v1", "ReplicaSet", "scheduler", {})
+    objects, replica_set = [*world.objects(), *with_runner()], made("apps/v1", "ReplicaSet", "scheduler", {})
     for name in ("scheduler-a", "scheduler-b"):
         objects.append(
             pod(

@@ -2,9 +2,12 @@
 
 import os
 import tempfile
+from contextlib import contextmanager
 from pathlib import Path
 
-from tests.system.cluster.kubectl import ROOT, apply
+import pytest
+
+from tests.system.cluster.kubectl import ROOT, apply, kubectl
 
 STATE, TORCH = os.environ.get("VCSCHED_TEST_STATE"), os.environ.get("TORCH")
 NODES = ROOT / "tests/system/cluster/nodes"
@@ -28,3 +31,15 @@ def volume(name, folder):
     for kind, spec in ("PersistentVolume", disk), ("PersistentVolumeClaim", claim):
         apply({"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, "spec": spec})
     return f"--volume {name}:{folder}"
+
+
+@contextmanager
+def shared(name, folder):
+    """Yield the options with which a job works in a folder of the machine."""
+    if not STATE:
+        pytest.skip("needs nodes of its own; see README.md here")
+    folder.chmod(0o777)
+    try:
+        yield f"{volume(name, folder)} --workdir {folder}"
+    finally:
+        kubectl("delete", "pvc,pv", name, "--wait=false")

@@ -88,7 +88,7 @@ def test_a_pod_on_a_node_that_is_cut_off_never_writes_over_its_successor(user, w
     for line in (
         f"--name script --log-dir logs --script {writer} script",
         "--name plain python writer.py plain",
-        "--name unfenced env python writer.py unfenced",
+        "--name unfenced --no-force-delete python writer.py unfenced",
     ):
         assert (done := user.run(f"{submit} {line}")).returncode == 0, done
     wait(lambda: all(writes(tmp_path / job) for job in (*JOBS, "unfenced")))
@@ -193,7 +193,7 @@ def test_a_gang_in_a_full_tree_of_queues_outlives_a_partition_and_a_scheduler_re
     assert user.run("suspend job/gang").returncode == 0
     wait(lambda: not get("pods", "-l", "job-name=gang"))
     check_writes(checkpoint(old), 2)
-    check_writes(checkpoint(healthy), 1)
+    assert len(copies(checkpoint(healthy))) == 2  # all ranks restart
     assert not get("jobs.batch", "gang")["status"].get("failed")
     assert is_undisturbed(service)
     print(user.run("explain gang --history").stdout, user.run("queues").stdout)

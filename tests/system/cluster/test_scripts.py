@@ -168,8 +168,8 @@ def test_output_is_kept_over_a_suspension_a_crash_and_the_deletion_of_the_job(us
 
         wait(lambda: "exit code 7" in (said := user.run("explain t").stdout) and "rank 1:\n  up\n  out of luck" in said)
         wait(lambda: len(get("pods")) == 1)
-        said = user.run("logs t").stderr
-        assert ("no log of rank 0" in said, f"{folder}/t-" in said) == (True, True), said
+        read = user.run("logs t")
+        assert (read.stdout.count("] up"), read.stdout.count("[0] saved")) == (4, 2), read
         user.run("cancel t")
         kept = user.run(f"shell {pod} sh -c", f"grep -hv vcsched: {folder}/t-[01].log; rm -r {folder}")
 

@@ -9,7 +9,7 @@ from tests.support.controlplane.tunnel import POD_IP
 from tests.support.e2e.controllers import wait
 from tests.support.e2e.installation import WITHOUT_CONTROLLERS
 from tests.system.e2e.credentials import fetch, on_page, run, site
-from vcsched.cli.client import failover
+from vcsched.client.access import failover
 from vcsched.kube import caller_tokens
 from vcsched.kube.keys import TOKEN_HEADER
 

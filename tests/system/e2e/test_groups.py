@@ -6,6 +6,7 @@ from contextlib import closing
 
 import pytest
 
+from tests.support.cli.asking import ask
 from tests.support.controlplane.build import minor_version
 from tests.support.controlplane.kubectl import install
 from tests.support.controlplane.launch import ControlPlane
@@ -16,7 +17,6 @@ from tests.support.e2e.daemon import CONFIGURATION, Daemon
 from tests.support.e2e.installation import Installation
 from tests.support.e2e.kubelet import Kubelet
 from tests.support.workloads.operators import QUEUE, group, members
-from vcsched.cli.client.asking import ask
 from vcsched.kube import keys
 
 pytestmark = pytest.mark.controlplane

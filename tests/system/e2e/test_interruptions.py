@@ -18,7 +18,7 @@ from tests.support.deploy.rendering import CHART, DEPLOY
 from tests.support.e2e.cluster import SYSTEM
 from tests.support.e2e.controllers import wait
 from tests.system.e2e.routing import BEFORE_POLICIES, Site
-from vcsched.cli.client.cluster import connected
+from vcsched.client.access.cluster import connected
 from vcsched.kube import keys
 from vcsched.kube.http.login import Login
 

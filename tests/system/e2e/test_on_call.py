@@ -27,9 +27,10 @@ from tests.support.programs import program
 from tests.support.secure import SERVING
 from tests.support.stub_server import serving
 from tests.system.e2e.controllers.user import User
-from vcsched.cli.client import leader
 from vcsched.cli.main import main
-from vcsched.cli.submit import command, policies
+from vcsched.cli.submit import dry_run
+from vcsched.client.access import leader
+from vcsched.client.submit import policies
 from vcsched.controllers import kinds
 from vcsched.kube.keys import GROUP_NAME
 
@@ -120,8 +121,8 @@ def test_without_one_crd_the_other_controllers_run_and_its_own_starts_when_it_re
 
 
 def test_a_namespace_with_a_running_job_of_submit_finishes_deleting(plane, api, controllers, tmp_path, monkeypatch):
-    monkeypatch.setattr(command, "ask", lambda *_: [{"starts": True}])
-    monkeypatch.setattr(command, "job_lines", lambda *_: [])
+    monkeypatch.setattr(dry_run, "ask", lambda *_: [{"starts": True}])
+    monkeypatch.setattr(dry_run, "job_lines", lambda *_: [])
     monkeypatch.setattr(policies, "CREATION_S", 0)
     controllers.start()
     leaving, staying = users = User(api, "leaving"), User(api, "staying")

@@ -14,8 +14,8 @@ from tests.support.e2e.cluster import SYSTEM
 from tests.support.e2e.evicting import PREEMPT, classes
 from tests.support.workloads.operators import indexed, template
 from tests.system.e2e.running_history import history
-from vcsched.cli.client.cluster import connected
 from vcsched.cli.main import main
+from vcsched.client.access.cluster import connected
 from vcsched.history.access import AUDIENCE
 from vcsched.kube import keys
 from vcsched.kube.http.login import Login

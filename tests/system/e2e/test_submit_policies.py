@@ -6,9 +6,10 @@ import time
 import pytest
 from click.testing import CliRunner
 
-from vcsched.cli.client.cluster import connected
 from vcsched.cli.main import main
-from vcsched.cli.submit import command, policies
+from vcsched.cli.submit import dry_run
+from vcsched.client.access.cluster import connected
+from vcsched.client.submit import policies
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.login import Login
 
@@ -44,8 +45,8 @@ CASES = [
 @pytest.mark.parametrize("number", range(len(CASES)))
 def test_submit_accepts_exactly_the_jobs_whose_pods_are_admitted(installed, monkeypatch, number):
     (rule, options, said, status), name = CASES[number], f"policies-{number}"
-    monkeypatch.setattr(command, "ask", lambda *_: [{"starts": True}])
-    monkeypatch.setattr(command, "job_lines", lambda *_: [])
+    monkeypatch.setattr(dry_run, "ask", lambda *_: [{"starts": True}])
+    monkeypatch.setattr(dry_run, "job_lines", lambda *_: [])
     home, labels = f"/api/v1/namespaces/{name}", {} if rule else {"pod-security.kubernetes.io/enforce": "restricted"}
     with connected(Login.load(str(installed.admin))) as api:
         api.request("POST", "/api/v1/namespaces", {"metadata": {"name": name, "labels": labels}})

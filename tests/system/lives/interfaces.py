@@ -3,8 +3,8 @@
 from tests.support.growth.installation import HistoryProcess
 from tests.support.history.databases import ask
 from tests.system.week.cluster.client import MemoryClient
-from vcsched.cli.logs.progress import Progress
-from vcsched.cli.workloads.finding import Found
+from vcsched.client.logs.progress import Progress
+from vcsched.client.workloads.finding import Found
 from vcsched.history.store import database
 from vcsched.kube.workloads import kinds
 

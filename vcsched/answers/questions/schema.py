@@ -387,12 +387,14 @@ class Queues(Versioned):
 class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
     """The answer of `plan -f` for one job of a manifest. If the manifest has only one job, `never` says why that job
     could not start even after all other jobs had ended. `timeLimit` is the run time that the queue allows, if the job
-    asks for more."""
+    asks for more. With `never`, `largestNode` has the most of each requested resource that one node offers, where
+    that is less than a pod needs."""
 
     job: str
     queue: str
     note: str = ""
     never: str = ""
+    largest_node: dict[str, float] = {}
     time_limit: str = ""
 
 

@@ -35,6 +35,10 @@ def check_weight(weight: int) -> None:
         raise ManifestError(f"spec.weight is {weight}; it must be from 1 to 65535")
 
 
+class NoPriorityClassError(ManifestError):
+    """A pod names a PriorityClass that does not exist, so the API server would never create it."""
+
+
 def default_priority(spec: Obj, classes: Mapping[str, PriorityClass]) -> None:
     """Set `priority` in a pod's spec from the pod's PriorityClass or the default class, as admission does.
 
@@ -42,7 +46,7 @@ def default_priority(spec: Obj, classes: Mapping[str, PriorityClass]) -> None:
     """
     if name := spec.get("priorityClassName"):
         if name not in classes:
-            raise ManifestError(f"there is no PriorityClass {name}")
+            raise NoPriorityClassError(f"there is no PriorityClass {name}")
         found: PriorityClass | None = classes[name]
     else:
         found = min((each for each in classes.values() if each.global_default), key=lambda c: c.value, default=None)

@@ -205,7 +205,8 @@ def _entries(
             try:
                 entry.objects.append(stored(obj, schedulers, classes, rules))
             except (ManifestError, msgspec.ValidationError) as error:
-                raise ManifestError(f"{entry.kind} {entry.name}: {error}") from None
+                kind = type(error) if isinstance(error, ManifestError) else ManifestError
+                raise kind(f"{entry.kind} {entry.name}: {error}") from None
             if obj["kind"] == "Pod":
                 entry.sample_pod = obj
     # As with kubectl, the last of several objects of one name counts.
@@ -238,7 +239,7 @@ def _created(entry: Entry, classes: Mapping[str, PriorityClass]) -> Iterator[Obj
         elif entry.is_workload and not why_no_pods(entry.given):
             yield from made_of(entry.given, classes)
     except ManifestError as error:
-        raise ManifestError(f"{entry.kind} {entry.name}: {error}") from None
+        raise type(error)(f"{entry.kind} {entry.name}: {error}") from None
 
 
 def stored(

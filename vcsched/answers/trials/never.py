@@ -91,3 +91,13 @@ def _lack_of_nodes(state: ClusterState, task: Task, pods: int) -> str:
     if (held := max(by_rack.values())) >= pods:
         return ""
     return f"the {which}s{f' of one {rack}' if rack else ''} hold at most {held:,} of its {pods:,} pods"
+
+
+def largest_node(state: ClusterState, job: Job) -> dict[str, float]:
+    """Return the most that one selected node offers of each resource of which a job's pod needs more than that."""
+    if (task := next(iter(job.pending.values()), None)) is None:
+        return {}
+    selector = task.pod.spec.node_selector.items()
+    rows = [node.row for node in state.nodes_by_name.values() if selector <= node.labels.items()]
+    most = {name: state.nodes.alloc[state.space.index[name], rows].max(initial=0.0) for name in task.request.by_name}
+    return {name: float(most[name]) / 1000 for name, amount in task.request.by_name.items() if amount > most[name] > 0}

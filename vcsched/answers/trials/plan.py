@@ -17,10 +17,10 @@ from vcsched.answers.questions.waiting import is_under_way, reason
 from vcsched.answers.trials.apply import apply
 from vcsched.answers.trials.branch import Branch, ForbiddenError, TookTooLongError, UnusableError, stop_after
 from vcsched.answers.trials.conf_check import as_meant
-from vcsched.answers.trials.defaults import check_weight
+from vcsched.answers.trials.defaults import NoPriorityClassError, check_weight
 from vcsched.answers.trials.lower_limits import too_large
 from vcsched.answers.trials.manifest import ManifestError, read_manifest
-from vcsched.answers.trials.never import never
+from vcsched.answers.trials.never import largest_node, never
 from vcsched.answers.trials.outcome import outcome, unfinished
 from vcsched.answers.trials.simulated_cluster import SimulatedCluster, upserts
 from vcsched.answers.trials.workloads import caveat
@@ -88,6 +88,8 @@ def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Pla
             cluster, entries, has_podgroup_controller=args.get("has_podgroup_controller", False)
         )
     except ManifestError as error:
+        if args.get("for") and isinstance(error, NoPriorityClassError):
+            return [Planned(False, False, 0, [], [], None, job="", queue="", never=str(error))]
         raise UnusableError(str(error)) from None
     keys = list(names)
     caveats = {f"{each.namespace}/{each.name}": caveat(each.given) for each in entries if each.is_workload}
@@ -114,6 +116,7 @@ def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Pla
             queue=job.queue_name,
             note=note,
             never=lasting or too_long,
+            largest_node=largest_node(cluster_state, job) if lasting and lasting == obstacle else {},
             time_limit=limit,
         )
 

@@ -91,7 +91,7 @@ class Groups:
         job.bare = False
         job.uid = meta.uid
         stamp = meta.creation_timestamp.timestamp() if meta.creation_timestamp else 0.0
-        job.created = max(job.released, job.queued_since or stamp)
+        job.created = max(job.released, job.requeued, job.queued_since or stamp)
         minimum_changed = job.stated_minimum != spec.min_member
         _state_minimum(job, max(0, spec.min_member))
         job.role_minimum = {role: max(0, minimum) for role, minimum in spec.min_task_member.items()}
@@ -117,7 +117,7 @@ class Groups:
         """Handle the deletion of a PodGroup. The job stays as long as it has pods."""
         if self.on_group_gone is not None:
             self.on_group_gone(job)
-        job.queued_since = 0.0
+        job.queued_since = job.requeued = 0.0
         self._accounting.detach(job)
         self._forget_waiting(job)
         self._accounting.forget_collected(job)

@@ -17,11 +17,12 @@ from typing import Any
 import click
 from rich.console import Console
 
-from vcsched.cli.client.polling import poll_async
+from vcsched.cli.common.command import Command
 from vcsched.cli.demo.audience import Audience, Row
 from vcsched.cli.demo.stage import Program, check_running, controllers_arguments, scheduler_arguments, submit
 from vcsched.cli.demo.story import LEAST_NODES, Story
 from vcsched.cli.demo.view import View, summary, view_for
+from vcsched.client.polling import poll_async
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.login import Login
@@ -32,7 +33,7 @@ from vcsched.simulator.process import ApiServerProcess
 PATIENCE_S = 120.0
 
 
-@click.command(epilog="Example: vcsched demo --nodes 1000 --json summary.json")
+@click.command(cls=Command, epilog="Example: vcsched demo --nodes 1000 --json summary.json")
 @click.option(
     "--nodes", type=click.IntRange(min=LEAST_NODES), default=300, show_default=True, help="Size of the cluster."
 )

@@ -6,7 +6,8 @@ from typing import Any
 
 import click
 
-from vcsched.cli.explain import words
+from vcsched.client.errors import Error
+from vcsched.client.explain import words
 from vcsched.kube.printable import printable
 
 
@@ -22,7 +23,7 @@ def follow_advice(helps: dict[str, Any], poll: Callable[[], dict[str, Any]], *, 
         _status(f"trying what would help: {tried} tried" if helps["tried"] else "waiting to try what would help")
         try:
             helps = poll()
-        except click.ClickException as error:  # the reason has been printed, so the command has succeeded
+        except Error as error:  # the reason has been printed, so the command has succeeded
             _status("")
             click.echo(f"Warning: not all changes were tried: {error.message}", err=True)
             return

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from vcsched.cli.explain import words
+from vcsched.client.explain import words
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:

@@ -2,8 +2,9 @@
 
 from typing import Any
 
-from vcsched.cli.explain import waiting, words
+from vcsched.cli.explain import waiting
 from vcsched.cli.text.queue_settings import value_in
+from vcsched.client.explain import words
 from vcsched.conf.duration import short_duration
 
 

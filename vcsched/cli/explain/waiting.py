@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from vcsched.cli.explain import words
+from vcsched.client.explain import words
 from vcsched.conf.duration import age
 
 _TITLES = ("NAME", "QUEUE", "AGE", "PODS", "STAGE", "WHY")

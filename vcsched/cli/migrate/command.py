@@ -8,11 +8,13 @@ from typing import Any
 import click
 import yaml
 
-from vcsched.cli.client.asking import OUTPUT, show
-from vcsched.cli.explain.words import listed, number
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import OUTPUT
+from vcsched.cli.common.output import show
 from vcsched.cli.migrate import cluster, files, kai, kueue, volcano, yunikorn
 from vcsched.cli.migrate.model import Difference, InputError, Migration, Source
 from vcsched.cli.text.user_files import CHART_CONFIGURATION
+from vcsched.client.explain.words import listed, number
 
 _SYSTEMS = {"volcano": volcano, "kueue": kueue, "kai": kai, "yunikorn": yunikorn}
 _NAMED = 3  # objects that a table names for one difference
@@ -22,7 +24,7 @@ _AS_UNDER_VOLCANO = """\
 """
 
 
-@click.command(epilog="Example: vcsched migrate --from kueue --out migrated")
+@click.command(cls=Command, epilog="Example: vcsched migrate --from kueue --out migrated")
 @click.option(
     "-f",
     "--filename",

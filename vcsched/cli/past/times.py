@@ -1,11 +1,11 @@
-"""Parses the periods that users give, and formats times for display. Both use the local time zone."""
+"""Parses the periods that users give, in the local time zone."""
 
 import time
 from datetime import datetime
 
 import click
 
-from vcsched.cli.client.options import Decorator, together
+from vcsched.cli.common.options import Decorator, together
 from vcsched.conf.duration import distance_s
 
 
@@ -35,8 +35,3 @@ def month_bounds(text: str) -> dict[str, str]:
     except ValueError, OverflowError:
         raise click.BadParameter(f"{text!r} is no month; write 2026-03", param_hint="'--month'") from None
     return {"since": str(max(0.0, first.timestamp())), "until": str(max(0.0, following.timestamp()))}
-
-
-def moment(at: float | None) -> str:
-    """Return `2026-03-01 09:00:00`, or `-` for None."""
-    return "-" if at is None else time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(at))

@@ -7,9 +7,10 @@ from contextlib import suppress
 
 import click
 
-from vcsched.cli.client.asking import ask
-from vcsched.cli.client.cluster import Cluster
-from vcsched.cli.text.gpu_types import type_advice
+from vcsched.client.access.asking import ask
+from vcsched.client.access.cluster import Cluster
+from vcsched.client.errors import Error
+from vcsched.client.text.gpu_types import type_advice
 from vcsched.controllers import quota
 from vcsched.controllers.admission.queues import Tree
 from vcsched.kube.http.errors import ApiError
@@ -27,7 +28,7 @@ _ABOVE_CLUSTER = {
 }
 
 
-def without_effect(fields: Obj, daemon: str, token: str) -> str:
+def without_effect(fields: Obj) -> str:
     """Return why the scheduler would ignore one of a queue's `fields`, such as an unknown resource, or "".
 
     If no scheduler answers, print a warning and return "", because queues may be created before a scheduler runs.
@@ -36,12 +37,10 @@ def without_effect(fields: Obj, daemon: str, token: str) -> str:
     settings = [(field, name) for field, value in amounts.items() for name in value if value[name] is not None]
     settings += [("weight", "")] if fields.get("weight", 1) != 1 else []
     try:
-        answer = ask(daemon, token, "/queues", {}) if settings else {}
-        nodes = ask(daemon, token, "/nodes", {}) if any(is_typed(name) for _, name in settings) else {}
-        warnings = (
-            [] if answer.get("autoscaled") else list(_above_cluster(fields, answer.get("offered", []), daemon, token))
-        )
-    except click.ClickException as error:
+        answer = ask("/queues", {}) if settings else {}
+        nodes = ask("/nodes", {}) if any(is_typed(name) for _, name in settings) else {}
+        warnings = [] if answer.get("autoscaled") else list(_above_cluster(fields, answer.get("offered", [])))
+    except Error as error:
         click.echo(f"Warning: the scheduler has not checked the queue: {error.message}", err=True)
         return ""
     for field, name in settings:
@@ -68,7 +67,7 @@ def _stated(fields: Obj, *wanted: str) -> list[tuple[str, str, str]]:
     return [(field, name, amount) for field in wanted for name, amount in fields.get(field, {}).items() if amount]
 
 
-def _above_cluster(fields: Obj, offered: list[str], daemon: str, token: str) -> Iterator[str]:
+def _above_cluster(fields: Obj, offered: list[str]) -> Iterator[str]:
     """Yield a warning for each guarantee or deserved amount in `fields` that exceeds the cluster's total.
 
     This is not an error, since nodes may be added.
@@ -77,7 +76,7 @@ def _above_cluster(fields: Obj, offered: list[str], daemon: str, token: str) -> 
         counted = name if name in offered else split_name(name)[0]  # the only type is not counted separately
         if counted not in offered:
             continue
-        total = ask(daemon, token, "/queues", {"resource": counted})["total"]
+        total = ask("/queues", {"resource": counted})["total"]
         rounded = resources.human(name, resources.amounts({name: amount}).get(name, 0.0))  # as the total is
         if rounded != total and exact(amount) > exact(total):
             yield f"--{field} {name}={amount} is more than the cluster has ({total}); {_ABOVE_CLUSTER[field]}"
@@ -90,7 +89,7 @@ def fractions(fields: Obj) -> Iterator[str]:
             yield f"--{field} {name}={amount} is not a whole number, and Kubernetes counts this resource in whole units"
 
 
-def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterator[str]:
+def above_capability(made: Obj, changed: Obj) -> Iterator[str]:
     """Yield a warning for each guarantee or deserved amount of a queue that exceeds the queue's own capability.
 
     `made` is the Queue as the API server has returned it, and `changed` the spec fields that the command has set. The
@@ -105,15 +104,13 @@ def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterat
         limits = quota.amounts(at(made, "spec.capability"))
         for field, path in ("guarantee", "spec.guarantee.resource"), ("deserved", "spec.deserved"):
             shares = quota.amounts(at(made, path))
-            for names, limited in _comparable(shares, limits, daemon, token):
+            for names, limited in _comparable(shares, limits):
                 if sum(shares[name] for name in names) > sum(limits[name] for name in limited):
                     excess = f"{field} {_terms(shares, names)} is more than the capability {_terms(limits, limited)}"
                     yield f"{excess}; the queue cannot use that much"
 
 
-def _comparable(
-    shares: quota.Amounts, limits: quota.Amounts, daemon: str, token: str
-) -> Iterator[tuple[list[str], list[str]]]:
+def _comparable(shares: quota.Amounts, limits: quota.Amounts) -> Iterator[tuple[list[str], list[str]]]:
     """Yield which of a queue's guaranteed or deserved amounts (`shares`) to compare with which capabilities.
 
     Each item is a pair of lists: resource names in `shares`, and resource names in `limits`. The sum over the first
@@ -127,7 +124,7 @@ def _comparable(
             if typed := _typed(name, shares):
                 yield typed, [name]
     for name in shares:
-        if _typed(name, limits) and (typed := _offered_types(name, daemon, token)) and limits.keys() >= set(typed):
+        if _typed(name, limits) and (typed := _offered_types(name)) and limits.keys() >= set(typed):
             yield [name], typed
 
 
@@ -139,17 +136,17 @@ def _terms(amounts: quota.Amounts, names: list[str]) -> str:
     return " + ".join(f"{name}={quota.quantity(name, amounts[name])}" for name in names)
 
 
-def _offered_types(resource: str, daemon: str, token: str) -> list[str]:
+def _offered_types(resource: str) -> list[str]:
     """Return a name such as `nvidia.com/gpu:Tesla-T4` for each GPU type of `resource` in the cluster.
 
     The list is empty if the scheduler does not answer.
     """
     try:
         offered, groups = (
-            ask(daemon, token, "/queues", {}).get("offered", []),
-            ask(daemon, token, "/nodes", {})["groups"],
+            ask("/queues", {}).get("offered", []),
+            ask("/nodes", {})["groups"],
         )
-    except click.ClickException:
+    except Error:
         return []
     return [typed_name(resource, [each]) for each in sorted(_types(resource, offered, groups))]
 

@@ -5,13 +5,17 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client.asking import OUTPUT, WrongUseError, ask, asks, show
-from vcsched.cli.client.cluster import Cluster, connected
-from vcsched.cli.client.options import CLUSTER, checked_name, together
-from vcsched.cli.client.polling import poll
+from vcsched.cli.common.command import Group
+from vcsched.cli.common.options import CLUSTER, OUTPUT, asks, together
+from vcsched.cli.common.output import show
 from vcsched.cli.queue import checks, settings, stranding
-from vcsched.cli.workloads.finding import COMMAND, send_command
-from vcsched.cli.workloads.targets import kind_of
+from vcsched.client.access.asking import ask
+from vcsched.client.access.cluster import Cluster, connected
+from vcsched.client.errors import InvalidError
+from vcsched.client.names import checked_name
+from vcsched.client.polling import poll
+from vcsched.client.workloads.finding import COMMAND, send_command
+from vcsched.client.workloads.targets import kind_of
 from vcsched.conf.duration import duration_s
 from vcsched.kube.keys import MAX_GPUS_PER_USER, MAX_JOBS_PER_USER, PROTECTION_LIMIT
 from vcsched.kube.merge_patch import merge_patch
@@ -76,7 +80,7 @@ def _namespaces(_: click.Context, __: click.Parameter, text: str | None) -> list
     return list(dict.fromkeys(names))
 
 
-@click.group()
+@click.group(cls=Group)
 def queue() -> None:
     """Create, change, open, close and delete queues. `vcsched queues` lists them."""
 
@@ -136,10 +140,10 @@ def create(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) 
     body = {"apiVersion": QUEUE.api_version, "kind": QUEUE.kind, "metadata": {"name": name} | metadata, "spec": spec}
     with connected() as cluster:
         made = cluster.request("POST", QUEUE.path(), body, {"dryRun": "All"} if dry_run else {})
-        checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
+        checks.warn(checks.above_capability(made, spec))
         checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])
         checks.warn(settings.contradictions(cluster, made, given))
-        checks.warn(settings.without_readings(given, fields["daemon"], fields["token"]))
+        checks.warn(settings.without_readings(given))
     show(made, output, lambda *_: [f"queue/{name} created{' (dry run)' if dry_run else ''}"])
 
 
@@ -159,28 +163,28 @@ def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: An
             "metadata": settings.with_settings(metadata, given, existing),
             "spec": _covering_guarantee(spec, deserved),
         }
-        changed, asking = merge_patch(existing, patch), (fields["daemon"], fields["token"])
+        changed, asking = merge_patch(existing, patch), ()
         if spec.keys() & {"allowedNamespaces", "parent"}:
             access = stranding.present_access(cluster)
             stranding.check(access, access.changed(changed, {}), *asking, force=fields["force"])
         if (spec | given).keys() & {"capability", "parent", MAX_GPUS_PER_USER, MAX_JOBS_PER_USER}:
             stranding.check_limits(changed, *asking, force=fields["force"])
         made = cluster.request("PATCH", QUEUE.path(name=name), patch, {"dryRun": "All"} if dry_run else {})
-        checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
+        checks.warn(checks.above_capability(made, spec))
         checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])
         checks.warn(settings.contradictions(cluster, made, given))
-        checks.warn(settings.without_readings(given, fields["daemon"], fields["token"]))
+        checks.warn(settings.without_readings(given))
     show(made, output, lambda *_: [f"queue/{name} changed{' (dry run)' if dry_run else ''}"])
 
 
-def _spec(given: Obj, force: bool, daemon: str, token: str, allowed_namespaces: list[str] | None, **fields: Any) -> Obj:
+def _spec(given: Obj, force: bool, allowed_namespaces: list[str] | None, **fields: Any) -> Obj:
     """Build a Queue's spec from the command's options, and check that the scheduler would not ignore any of them.
 
     `given` has the settings that are stored as annotations. They are checked too, but are not part of the result.
     """
     spec = {field: value for field, value in fields.items() if value or value is False}
-    if not force and (flaw := checks.without_effect(spec | settings.named_gpus(given), daemon, token)):
-        raise WrongUseError(printable(f"{flaw} (--force sets it anyway)"))
+    if not force and (flaw := checks.without_effect(spec | settings.named_gpus(given))):
+        raise InvalidError(printable(f"{flaw} (--force sets it anyway)"))
     checks.warn(checks.fractions(spec))
     if allowed_namespaces is not None:
         spec["allowedNamespaces"] = allowed_namespaces
@@ -206,7 +210,7 @@ def _covering_guarantee(spec: Obj, deserved: Obj) -> Obj:
 @click.argument("name", callback=_name)
 @click.option("--force", is_flag=True, help="Do not check for teams and jobs. Jobs then wait for a queue of this name.")
 @asks
-def delete(name: str, force: bool, daemon: str, token: str, output: str) -> None:
+def delete(name: str, force: bool, output: str) -> None:
     """Delete a queue that has no jobs, no team and no queues below it."""
     if name in ("root", "default"):
         raise click.UsageError(f"the {name} queue cannot be deleted")
@@ -218,7 +222,7 @@ def delete(name: str, force: bool, daemon: str, token: str, output: str) -> None
         team = next((each for each, own in stranding.present_access(cluster).teams.items() if own == name), None)
         if team and not force:
             raise click.ClickException(f"queue {name} is that of team {team}; run `vcsched team remove {team}` first")
-        if not force and ask(daemon, token, "/jobs", {"queue": name})["count"]:
+        if not force and ask("/jobs", {"queue": name})["count"]:
             step = "close it and let them end, or give --force"
             raise click.ClickException(f"queue {name} has jobs, which `vcsched jobs -A -q {name}` lists; {step}")
         cluster.request("DELETE", QUEUE.path(name=name))

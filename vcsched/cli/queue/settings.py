@@ -10,10 +10,10 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client.cluster import Cluster
-from vcsched.cli.client.options import together
-from vcsched.cli.past.gpu_load import running_loads
+from vcsched.cli.common.options import together
 from vcsched.cli.text.durations import whole_seconds
+from vcsched.client.access.cluster import Cluster
+from vcsched.client.past.gpu_load import running_loads
 from vcsched.conf.duration import duration_s, short_duration
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
@@ -139,9 +139,9 @@ def contradictions(cluster: Cluster, made: Obj, given: Mapping[str, str]) -> Ite
                     yield f"queue {parent} allows each user {cap / user_caps.ONE:.0f} {name}, which applies here too"
 
 
-def without_readings(given: Mapping[str, str], daemon: str, token: str) -> Iterator[str]:
+def without_readings(given: Mapping[str, str]) -> Iterator[str]:
     """Yield a warning if `--idle-warn-after` is set, but the history has no GPU measurements of running jobs."""
-    if given.get(keys.IDLE_WARN_AFTER, NONE) not in (NONE, "0") and not running_loads(daemon, token):
+    if given.get(keys.IDLE_WARN_AFTER, NONE) not in (NONE, "0") and not running_loads():
         yield (
             "no running job has readings of its GPUs, and none is idle without them; if GPU jobs run, check the "
             "chart's custom.history_prometheus_url and the history's log"

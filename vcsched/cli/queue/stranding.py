@@ -7,11 +7,12 @@ from typing import NamedTuple
 import click
 import msgspec
 
-from vcsched.cli.client.asking import ask
-from vcsched.cli.client.cluster import Cluster
-from vcsched.cli.explain.words import listed
 from vcsched.cli.queue.checks import warn
 from vcsched.cli.queue.teams import teams_of
+from vcsched.client.access.asking import ask
+from vcsched.client.access.cluster import Cluster
+from vcsched.client.errors import Error
+from vcsched.client.explain.words import listed
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Queue
 from vcsched.kube.objects.kinds import decode
@@ -53,7 +54,7 @@ def present_access(cluster: Cluster) -> Access:
     return found
 
 
-def check(before: Access, after: Access, daemon: str, token: str, *, force: bool) -> None:
+def check(before: Access, after: Access, *, force: bool) -> None:
     """Name the jobs that may use their queue `before` a change, but not `after` it.
 
     Raises `ClickException` if there are any, unless `force` is set.
@@ -62,8 +63,8 @@ def check(before: Access, after: Access, daemon: str, token: str, *, force: bool
     questions = [{"queue": name} for name in old if old[name] != new.get(name)]
     questions += [{"namespace": name} for name, queue in after.teams.items() if queue != before.teams.get(name)]
     try:
-        rows = {row["podGroup"]: row for query in questions for row in ask(daemon, token, "/jobs", query)["jobs"]}
-    except click.ClickException as error:
+        rows = {row["podGroup"]: row for query in questions for row in ask("/jobs", query)["jobs"]}
+    except Error as error:
         warn([f"the scheduler has not checked whether jobs lose their queue: {error.message}"])
         return
 
@@ -76,14 +77,14 @@ def check(before: Access, after: Access, daemon: str, token: str, *, force: bool
     _refuse("could start no further pod", names, force=force)
 
 
-def check_limits(queue: Obj, daemon: str, token: str, *, force: bool) -> None:
+def check_limits(queue: Obj, *, force: bool) -> None:
     """Name the waiting jobs that this version of a Queue would make too large for a capability or a user's cap.
 
     Raises `ClickException` if there are any, unless `force` is set.
     """
     try:
-        answer = ask(daemon, token, "/plan", {"what": "limits"}, json.dumps(queue))
-    except click.ClickException as error:
+        answer = ask("/plan", {"what": "limits"}, json.dumps(queue))
+    except Error as error:
         warn([f"the scheduler has not checked whether waiting jobs still fit the limits: {error.message}"])
         return
     _refuse("would be too large for their limits", answer["jobs"], force=force)

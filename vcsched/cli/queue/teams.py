@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from vcsched.cli.client.cluster import Cluster
+from vcsched.client.access.cluster import Cluster
 from vcsched.kube import keys
 from vcsched.kube.objects import KINDS, Namespace
 from vcsched.kube.objects.kinds import Resource

@@ -11,7 +11,8 @@ import click
 
 from vcsched.answers.trials.conf_check import as_meant
 from vcsched.built import built
-from vcsched.cli.client.asking import SCHEDULER, WrongUseError, ask
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import SCHEDULER
 from vcsched.cli.past.times import period_options
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import History
@@ -23,6 +24,8 @@ from vcsched.cli.replay.workload import Workload
 from vcsched.cli.shipped import ConfigurationPath
 from vcsched.cli.text.durations import Seconds
 from vcsched.cli.text.user_files import read_configuration
+from vcsched.client.access.asking import ask
+from vcsched.client.errors import InvalidError
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.findings import ConfigurationError
 from vcsched.conf.loader import BUILT_IN
@@ -35,7 +38,9 @@ FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 LONGEST_PERIOD_S = 7 * 86400.0
 
 
-@click.command(epilog="Example: vcsched replay jobs.csv --nodes nodes.csv --conf today.conf --conf tomorrow.conf")
+@click.command(
+    cls=Command, epilog="Example: vcsched replay jobs.csv --nodes nodes.csv --conf today.conf --conf tomorrow.conf"
+)
 @click.argument("source", type=FILE, required=False)
 @click.option("--history", is_flag=True, help="Replay the cluster's job history instead of a file.")
 @period_options()
@@ -68,8 +73,6 @@ def replay(
     seed: int,
     period: float | None,
     output: Path,
-    daemon: str,
-    token: str,
 ) -> None:
     """Replay a history under one or more configurations, and compare the results.
 
@@ -88,11 +91,11 @@ def replay(
     try:
         registry.load_custom()
         configurations = _configurations(files, registry)
-        workload = read(source, nodes, queues) if source else export.read(daemon, token, since, until)
+        workload = read(source, nodes, queues) if source else export.read(since, until)
         if queues and not source:
             workload = with_queues(workload, queues)
         if not (source or files):
-            configuration, notes = _of_cluster(daemon, token, registry)
+            configuration, notes = _of_cluster(registry)
             configurations = [("the cluster's configuration", configuration)]
             workload = workload._replace(notes=(*workload.notes, *notes))
     except (SourceError, PluginLoadError, OSError) as error:
@@ -123,19 +126,19 @@ def replay(
 
 
 def _check_output(output: Path, inputs: list[Path]) -> None:
-    """Raise `WrongUseError` if the report cannot be written to `output`, or would overwrite one of the `inputs`."""
+    """Raise `InvalidError` if the report cannot be written to `output`, or would overwrite one of the `inputs`."""
     if os.path.isdir(output) or output.suffix.lower() == ".json":
-        raise WrongUseError(f"-o {output}: name the HTML file, such as replay.html; the JSON file is written beside it")
+        raise InvalidError(f"-o {output}: name the HTML file, such as replay.html; the JSON file is written beside it")
     for path in (output, output.with_suffix(".json")):
         try:
             if path.exists() and any(path.samefile(each) for each in inputs):
-                raise WrongUseError(f"-o {output}: the report would replace the input {path}; choose another name")
+                raise InvalidError(f"-o {output}: the report would replace the input {path}; choose another name")
             is_new = not os.path.lexists(path)
             path.open("a").close()
             if is_new:
                 path.unlink()
         except OSError as error:
-            raise WrongUseError(f"-o {output}: {path} cannot be written: {error.strerror}") from None
+            raise InvalidError(f"-o {output}: {path} cannot be written: {error.strerror}") from None
 
 
 def _summary(figures: dict[str, Any]) -> str:
@@ -160,9 +163,9 @@ def _configurations(files: tuple[Path, ...], registry: Registry) -> list[tuple[s
     return found
 
 
-def _of_cluster(daemon: str, token: str, registry: Registry) -> tuple[Configuration, list[str]]:
+def _of_cluster(registry: Registry) -> tuple[Configuration, list[str]]:
     """Return the scheduler's configuration, and a note for each of its plugins that is not replayed."""
-    answer = ask(daemon, token, "/configuration", {})
+    answer = ask("/configuration", {})
     try:
         configuration = parse(answer["text"], registry.action_names(), registry.plugin_names())
     except ConfigurationError as error:

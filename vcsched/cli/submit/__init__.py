@@ -1,4 +1,4 @@
-"""`vcsched submit`. The command `vcsched shell` uses the same options, manifest and checks."""
+"""`vcsched submit`. The command `vcsched shell` has some of the same options."""
 
 from vcsched.cli.submit.command import submit
 

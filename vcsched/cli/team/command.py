@@ -6,17 +6,23 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client.asking import OUTPUT, WrongUseError, ask, asks, show
-from vcsched.cli.client.cluster import Cluster, connected
-from vcsched.cli.client.options import CLUSTER, checked_name, together
-from vcsched.cli.explain.words import listed
+from vcsched.cli.common.command import Group
+from vcsched.cli.common.options import CLUSTER, OUTPUT, asks, together
+from vcsched.cli.common.output import show
 from vcsched.cli.queue import checks, stranding
 from vcsched.cli.queue.teams import NAMESPACE, OWN_NAME, ROLE_BINDING, Team, queue_of_namespace, teams_of
 from vcsched.cli.team import objects
 from vcsched.cli.team.objects import QUEUE, QUOTA, Wanted
+from vcsched.cli.team.pull_secrets import pull_secrets
 from vcsched.cli.team.release import release_of
-from vcsched.cli.text.notes import say
-from vcsched.cli.text.tables import table
+from vcsched.client.access.asking import ask
+from vcsched.client.access.cluster import Cluster, connected
+from vcsched.client.errors import Error, InvalidError
+from vcsched.client.explain.words import listed
+from vcsched.client.names import checked_name
+from vcsched.client.notes import say
+from vcsched.client.submit import defaults
+from vcsched.client.text.tables import table
 from vcsched.kube import keys
 from vcsched.kube.merge_patch import merge_patch
 from vcsched.kube.objects import KINDS, Pod
@@ -49,7 +55,7 @@ _WHO = together(
 )
 
 
-@click.group()
+@click.group(cls=Group)
 def team() -> None:
     """Add, list and remove teams, each with its namespace, queue and members."""
 
@@ -64,9 +70,20 @@ def team() -> None:
     type=click.Choice(["restricted", "baseline", "privileged"]),
     help="The Pod Security level of its namespace; at first baseline.",
 )
+@click.option(
+    "--defaults",
+    "defaults_file",
+    type=click.Path(dir_okay=False, allow_dash=True),
+    help=f"A file like {defaults.FILE} with the team's defaults for `submit`; an empty one removes them.",
+)
+@click.option(
+    "--share-pull-secret",
+    is_flag=True,
+    help="Copy the Secret for pulling vcsched's image, which scripts need, into the namespace. Members can read it.",
+)
 @click.option("--force", is_flag=True, help="Go on although jobs can no longer start.")
 @asks
-def add(name: str, dry_run: bool, force: bool, daemon: str, token: str, output: str, **given: Any) -> None:
+def add(name: str, dry_run: bool, force: bool, share_pull_secret: bool, output: str, **given: Any) -> None:
     """Create a team's namespace and queue or adopt them, and let its members run jobs there.
 
     All pods of the namespace then go through that queue. Repeat the command to add members or change the weight.
@@ -74,6 +91,7 @@ def add(name: str, dry_run: bool, force: bool, daemon: str, token: str, output: 
     """
     with connected() as cluster:
         wanted = _objects_of(cluster, name, **given)
+        wanted += pull_secrets(cluster, name, is_shared=share_pull_secret)
         namespace, queue = wanted[:2]
         queue_name = queue.obj["metadata"]["name"]
         access = stranding.present_access(cluster)
@@ -82,14 +100,14 @@ def add(name: str, dry_run: bool, force: bool, daemon: str, token: str, output: 
         if excluded := exclusion(name, queue_name, after.lists().get(queue_name, {}), queue_name):
             raise click.ClickException(excluded)  # by the list of an ancestor
         if namespace.existing is not None or queue.existing is not None:
-            stranding.check(access, after, daemon, token, force=force)
+            stranding.check(access, after, force=force)
         if queue.existing is not None and given["parent"]:
-            stranding.check_limits(changed, daemon, token, force=force)
+            stranding.check_limits(changed, force=force)
         # The Queue is the most likely to be refused, and the namespace's pods need it at once.
         results = [_write(cluster, each, dry_run=dry_run) for each in (queue, namespace, *wanted[2:])]
     answer = {"apiVersion": "v1", "kind": "List", "items": [each.obj for each in wanted]}
     show(answer, output, lambda *_: results)
-    _advise(daemon, token)
+    _advise()
 
 
 def _objects_of(
@@ -101,24 +119,27 @@ def _objects_of(
     queue_name: str,
     parent: str,
     pod_security: str | None,
+    defaults_file: str | None,
 ) -> list[Wanted]:
     """Return a team's Namespace, its Queue and its other objects. Raises `ClickException` if there can be no team."""
+    stated = None if defaults_file is None else defaults.read(defaults_file)
+    defaults.parsed(stated or "", defaults_file or "")
     release = release_of(cluster)
     if name in release.exempt:
-        raise WrongUseError(
+        raise InvalidError(
             f"the pods of namespace {name} are never routed, so it cannot be a team; choose another name"
         )
     namespace = cluster.find(NAMESPACE.path(name=name))
     queue_name = checked_name(queue_name or queue_of_namespace(namespace) or name, "queue name")
     if queue_name == "root":
-        raise WrongUseError("the queue root takes no jobs; name another with --queue")
+        raise InvalidError("the queue root takes no jobs; name another with --queue")
     if parent and cluster.find(QUEUE.path(name=checked_name(parent, "queue name"))) is None:
         raise click.ClickException(f"there is no queue {parent}; create it with `vcsched queue create {parent}`")
     if namespace is not None and not (pod_security or objects.pod_security_of(namespace)):
         _check_is_empty(cluster, name)
     binding = cluster.find(ROLE_BINDING.path(name, OWN_NAME))
     return [
-        objects.namespace(name, queue_name, pod_security, namespace),
+        objects.namespace(name, queue_name, pod_security, stated, namespace),
         objects.queue(queue_name, name, weight, parent, cluster.find(QUEUE.path(name=queue_name))),
         objects.quota(name, cluster.find(QUOTA.path(name, OWN_NAME))),
         objects.binding(name, release.member_role, objects.subjects(groups, users), binding),
@@ -151,11 +172,11 @@ def _write(cluster: Cluster, wanted: Wanted, *, dry_run: bool) -> str:
     return f"{resource.kind.lower()}/{name} {result}{' (dry run)' * dry_run}"
 
 
-def _advise(daemon: str, token: str) -> None:
+def _advise() -> None:
     """Say what the scheduler's configuration lacks for teams."""
     try:
-        missing = ask(daemon, token, "/queues", {"resource": "cpu"}).get("missingForSharing", [])
-    except click.ClickException as error:
+        missing = ask("/queues", {"resource": "cpu"}).get("missingForSharing", [])
+    except Error as error:
         checks.warn([f"the scheduler has not said whether reclaim is on: {error.message}"])
         return
     if missing:

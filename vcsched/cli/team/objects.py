@@ -34,9 +34,13 @@ def pod_security_of(namespace: Obj | None) -> str:
     return str(mapping(namespace, "metadata.labels").get(keys.POD_SECURITY_LEVEL, ""))
 
 
-def namespace(name: str, queue_name: str, pod_security: str | None, existing: Obj | None) -> Wanted:
+def namespace(
+    name: str, queue_name: str, pod_security: str | None, defaults: str | None, existing: Obj | None
+) -> Wanted:
+    """Return the team's Namespace. `defaults` is the text of those for `submit`, or None to keep the present ones."""
     labels = {keys.TEAM: name, keys.POD_SECURITY_LEVEL: pod_security or pod_security_of(existing) or POD_SECURITY}
-    return _wanted(NAMESPACE, existing, {"name": name, "labels": labels, "annotations": {keys.QUEUE_NAME: queue_name}})
+    annotations = {keys.QUEUE_NAME: queue_name} | ({} if defaults is None else {keys.SUBMIT_DEFAULTS: defaults})
+    return _wanted(NAMESPACE, existing, {"name": name, "labels": labels, "annotations": annotations})
 
 
 def queue(name: str, team: str, weight: int | None, parent: str, existing: Obj | None) -> Wanted:

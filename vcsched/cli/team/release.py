@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 import click
 
-from vcsched.cli.client.cluster import Cluster
+from vcsched.client.access.cluster import Cluster
 from vcsched.kube.objects.kinds import Resource
 from vcsched.kube.workloads.outline import items
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import yaml
 
 from vcsched import reading
-from vcsched.cli.client.asking import WrongUseError
+from vcsched.client.errors import InvalidError
 from vcsched.conf import go_yaml
 from vcsched.kube import yaml_text
 from vcsched.kube.printable import printable
@@ -22,14 +22,14 @@ _NO_SPACE = re.compile(r"\S")
 
 
 def manifests(names: Iterable[str], *, recursive: bool = False) -> str:
-    """Return files, directories and standard input as one YAML stream. Raises `WrongUseError`."""
+    """Return files, directories and standard input as one YAML stream. Raises `InvalidError`."""
     texts = [_as_yaml(reading.name_of(file), read_text(file)) for name in names for file in _files(name, recursive)]
     return "\n---\n".join(texts) or "\n"
 
 
 def read_configuration(file: Path | str) -> str:
     """Return the scheduler configuration in a plain file, a ConfigMap or chart values, which may be nested.
-    Raises `WrongUseError` or `InputError`."""
+    Raises `InvalidError` or `InputError`."""
     from vcsched.cli.migrate.nested_values import unwrapped  # that package imports this module
 
     name = reading.name_of(file)
@@ -37,7 +37,7 @@ def read_configuration(file: Path | str) -> str:
     try:
         go_yaml.check_limits(text)
     except go_yaml.YamlError as error:
-        raise WrongUseError(printable(f"{name}:{error.line}:{error.column}: {error}")) from None
+        raise InvalidError(printable(f"{name}:{error.line}:{error.column}: {error}")) from None
     return text
 
 
@@ -73,7 +73,7 @@ def _in_config_map(documents: list[dict[str, yaml.Node]], name: str) -> yaml.Nod
     found = [node for key, node in data if key.endswith("scheduler.conf")]
     found = found or [node for _, node in data if "actions:" in node.value]
     if len(found) != 1:
-        raise WrongUseError(f"{name}: this is a ConfigMap, with {len(found)} keys like *scheduler.conf; it needs one")
+        raise InvalidError(f"{name}: this is a ConfigMap, with {len(found)} keys like *scheduler.conf; it needs one")
     return found[0]
 
 
@@ -82,12 +82,12 @@ def _in_values(documents: list[dict[str, yaml.Node]], name: str) -> yaml.Node | 
     if "actions" in values or "tiers" in values:
         return None
     if "yunikornDefaults" in values or "partitions" in values:
-        raise WrongUseError(f"{name}: this configures YuniKorn; `vcsched migrate -f` translates it")
+        raise InvalidError(f"{name}: this configures YuniKorn; `vcsched migrate -f` translates it")
     if "custom" not in values:
         return None
     node = _fields(values["custom"]).get(CHART_CONFIGURATION)
     if node is None or not node.value or node.tag.endswith(":null"):
-        raise WrongUseError(f"{name}: these chart values set no custom.{CHART_CONFIGURATION}; give a scheduler.conf")
+        raise InvalidError(f"{name}: these chart values set no custom.{CHART_CONFIGURATION}; give a scheduler.conf")
     return node
 
 
@@ -98,14 +98,14 @@ def _fields(node: yaml.Node | None) -> dict[str, yaml.Node]:
 
 def _files(name: str, recursive: bool) -> Iterator[str]:
     if name.startswith(("http://", "https://")):
-        raise WrongUseError(f"{name}: URLs are not fetched; pipe the manifest into -f -")
+        raise InvalidError(f"{name}: URLs are not fetched; pipe the manifest into -f -")
     if "," in name and not Path(name).exists():
         for part in name.split(","):
             yield from _files(part, recursive)
     elif name != "-" and Path(name).is_dir():
         paths = sorted(Path(name).glob("**/*" if recursive else "*"))
         if not (files := [str(path) for path in paths if path.suffix in _MANIFEST_SUFFIXES and path.is_file()]):
-            raise WrongUseError(f"{name}: it has no file that ends with {', '.join(_MANIFEST_SUFFIXES)}")
+            raise InvalidError(f"{name}: it has no file that ends with {', '.join(_MANIFEST_SUFFIXES)}")
         yield from files
     else:
         yield name
@@ -114,13 +114,13 @@ def _files(name: str, recursive: bool) -> Iterator[str]:
 def read_text(file: Path | str, most_bytes: int | None = None) -> str:
     """Return the text of a file that the user has named, using `reading.read_text`.
 
-    Raises `WrongUseError` if the file cannot be read or is larger than `most_bytes`. The default is the size limit for
+    Raises `InvalidError` if the file cannot be read or is larger than `most_bytes`. The default is the size limit for
     a manifest.
     """
     try:
         return reading.read_text(file, most_bytes or reading.MOST_BYTES)
     except reading.UnreadableError as error:
-        raise WrongUseError(printable(str(error))) from None
+        raise InvalidError(printable(str(error))) from None
 
 
 def _as_yaml(name: str, text: str) -> str:
@@ -133,7 +133,7 @@ def _as_yaml(name: str, text: str) -> str:
             text = "\n---\n".join(json.dumps(document, ensure_ascii=False) for document in documents)
         yaml_text.check(text)
     except (yaml.YAMLError, RecursionError, ValueError) as error:
-        raise WrongUseError(printable(f"{name}: {yaml_text.sentence(error)}")) from None
+        raise InvalidError(printable(f"{name}: {yaml_text.sentence(error)}")) from None
     return text
 
 

@@ -7,8 +7,9 @@ from typing import NamedTuple
 import click
 
 from vcsched.cli.text.durations import whole_seconds
-from vcsched.cli.workloads.finding import VCJOB, Found
-from vcsched.cli.workloads.pod_groups import POD_GROUPS
+from vcsched.client.errors import Error
+from vcsched.client.workloads.finding import VCJOB, Found
+from vcsched.client.workloads.pod_groups import POD_GROUPS
 from vcsched.conf.duration import short_duration
 from vcsched.kube import keys
 from vcsched.kube.workloads.kinds import JOB
@@ -31,15 +32,15 @@ class TimeChange(NamedTuple):
     seconds: int
 
     def applied_to(self, limit_s: int | None) -> int:
-        """Return the new limit. Raises `click.ClickException`."""
+        """Return the new limit. Raises `Error`."""
         if not self.sign:
             return self.seconds
         change = self.sign + short_duration(self.seconds, with_days=True)
         if not limit_s:
-            raise click.ClickException(f"it has no time limit to change by {change}; give --time without a sign")
+            raise Error(f"it has no time limit to change by {change}; give --time without a sign")
         new_s = limit_s + self.seconds if self.sign == "+" else limit_s - self.seconds
         if new_s <= 0:
-            raise click.ClickException(
+            raise Error(
                 f"its time limit is {short_duration(limit_s, with_days=True)}, "
                 f"so {change} leaves no time; subtract less"
             )
@@ -55,7 +56,7 @@ def time_change(_: click.Context, __: click.Parameter, text: str) -> TimeChange 
 def changed(found: Found, old: Obj, given: Obj) -> Obj:
     """Return a copy of the job manifest `old` with the queue, priority and time limit in the options `given`.
 
-    Raises `click.ClickException` if the job cannot take the change.
+    Raises `Error` if the job cannot take the change.
     """
     new = copy.deepcopy(old)
     if found.source is JOB:
@@ -66,7 +67,7 @@ def changed(found: Found, old: Obj, given: Obj) -> Obj:
             new["spec"][field] = given[option]
     if given["time"]:
         if found.source is POD_GROUP:
-            raise click.ClickException(f"a PodGroup has no time limit; update its Job, or set {_LIMIT} on its pods")
+            raise Error(f"a PodGroup has no time limit; update its Job, or set {_LIMIT} on its pods")
         for template in templates(new):
             _limit(template, given["time"])
     return new
@@ -125,7 +126,7 @@ def _change_job(job: Obj, given: Obj, status: Obj) -> None:
     template = job["spec"]["template"]
     stated = mapping(template, "metadata.annotations")
     if (group := stated.get(keys.GROUP_NAME)) and (given["queue"] or given["priority_class"]):
-        raise click.ClickException(f"its queue and priority are those of podgroup/{group}; update that")
+        raise Error(f"its queue and priority are those of podgroup/{group}; update that")
     if given["queue"]:
         annotate(template if stated.get(keys.QUEUE_NAME) else job, keys.QUEUE_NAME, given["queue"])
     if given["priority_class"]:
@@ -136,7 +137,7 @@ def _change_job(job: Obj, given: Obj, status: Obj) -> None:
             return
         job["spec"][_LIMIT] = change.applied_to(job["spec"][_LIMIT])
         if not job["spec"].get("suspend") and 0 < deadline_of(job | {"status": status}) <= time.time():
-            raise click.ClickException(f"its spec.{_LIMIT} count while it waits, so it would fail now; give more time")
+            raise Error(f"its spec.{_LIMIT} count while it waits, so it would fail now; give more time")
 
 
 def _limit(template: Obj, change: TimeChange) -> None:

@@ -5,14 +5,18 @@ from typing import Any
 
 import click
 
-from vcsched.cli.client import suggestions
-from vcsched.cli.client.asking import DAEMON
-from vcsched.cli.client.cluster import Cluster
-from vcsched.cli.client.options import checked_name
-from vcsched.cli.logs.progress import Progress, say
-from vcsched.cli.submit import checks, options, policies
+from vcsched.cli.common import suggestions
+from vcsched.cli.common.changing import WORKLOADS, change_all
+from vcsched.cli.common.command import Command
+from vcsched.cli.common.options import DAEMON
 from vcsched.cli.update import changes, more_time, replacement
-from vcsched.cli.workloads.finding import WORKLOADS, Found, change_all, controller_of
+from vcsched.client.access.cluster import Cluster
+from vcsched.client.errors import Error, UsageError
+from vcsched.client.logs.progress import Progress
+from vcsched.client.names import checked_name, name_after
+from vcsched.client.notes import say
+from vcsched.client.submit import checks, policies
+from vcsched.client.workloads.finding import Found, controller_of
 from vcsched.kube import keys
 from vcsched.kube.workloads.kinds import JOB
 from vcsched.kube.workloads.outline import Obj, at
@@ -21,7 +25,7 @@ _MOST_PODS = 100  # of a PodGroup, in a check
 _UNCHECKED = "it is unchanged, as the scheduler cannot check it"
 
 
-@click.command(epilog="Example: vcsched update job/train --queue research --time 4h")
+@click.command(cls=Command, epilog="Example: vcsched update job/train --queue research --time 4h")
 @click.option("-q", "--queue", default="", shell_complete=suggestions.queues, help="The new queue.")
 @click.option("--priority-class", default="", help="The name of the new PriorityClass.")
 @click.option(
@@ -42,7 +46,7 @@ def update(**given: Any) -> None:
     waiting time. If the change would keep it from running, it stays as it is.
     """
     if not (given["queue"] or given["priority_class"] or given["time"]):
-        raise click.UsageError("give what is to change: --queue, --priority-class or --time")
+        raise UsageError("give what is to change: --queue, --priority-class or --time")
     if given["queue"]:
         checked_name(given["queue"], "queue name")
     change_all(partial(_update, given), "updated", **given)
@@ -88,19 +92,19 @@ def _extend(cluster: Cluster, job: Progress, old: Obj, given: Obj, dry_run: dict
 def _unfinished(cluster: Cluster, found: Found) -> Progress:
     """Fetch and return a job's current state.
 
-    Raises `click.ClickException` if the job has ended, or if `update` does not support its kind.
+    Raises `Error` if the job has ended, or if `update` does not support its kind.
     """
     if (owner := controller_of(found.obj)) and owner[0] not in ("cronjob", "jobflow"):
-        raise click.ClickException(f"it is a part of {'/'.join(owner)}; change that")
+        raise Error(f"it is a part of {'/'.join(owner)}; change that")
     if found.source not in changes.SOURCES:
-        raise click.ClickException(
+        raise Error(
             "only Jobs, vcjobs and Volcano's PodGroups can be updated; "
             "change its manifest, and run `kubectl replace --force`"
         )
     job = Progress(cluster.client, found)
     cluster.run(job.fetch())
     if job.end:
-        raise click.ClickException(f"it {job.end}; submit a new job")
+        raise Error(f"it {job.end}; submit a new job")
     return job
 
 
@@ -112,13 +116,13 @@ def _has_used_time(job: Progress, submitted: Obj, given: Obj) -> bool:
     """Return whether a job without a time limit on its pods has run under its queue's, as before a suspension."""
     try:
         return not changes.has_pod_deadline(submitted) and bool(more_time.limit_s(job, given))
-    except click.ClickException as error:
-        raise click.ClickException(f"{_UNCHECKED}: {error.message}") from None
+    except Error as error:
+        raise Error(f"{_UNCHECKED}: {error.message}") from None
 
 
 def _check_waiting(job: Progress) -> None:
     if _has_started(job):
-        raise click.ClickException(f"it has started; {_how_to_restart(job)}")
+        raise Error(f"it has started; {_how_to_restart(job)}")
 
 
 def _how_to_restart(job: Progress) -> str:
@@ -142,18 +146,18 @@ def _check(cluster: Cluster, job: Progress, old: Obj, new: Obj, given: Obj, *, i
         chosen = {"priorityClassName": given["priority_class"]} if given["priority_class"] else {}
         pods = changes.templates(new) or job.pods[:1]
         refusals = [policies.quota_refusal(cluster, job.namespace, each["spec"] | chosen) for each in pods]
-    name = options.name_after(new["metadata"]["name"])
+    name = name_after(new["metadata"]["name"])
     before, trial = (each | {"metadata": each["metadata"] | {"name": name}} for each in (old, new))
-    wanted = given | {"namespace": job.namespace, "array": job.is_submitted and at(new, "spec.maxFailedIndexes") != 0}
-    planned = checks.try_out(_runnable(job, trial), wanted, "update")
+    is_array = job.is_submitted and at(new, "spec.maxFailedIndexes") != 0
+    planned = checks.try_out(_runnable(job, trial), "update", is_array=is_array)
     if "unchecked" in planned:
-        raise click.ClickException(f"{_UNCHECKED}: {planned['unchecked']}")
+        raise Error(f"{_UNCHECKED}: {planned['unchecked']}")
     if obstacle := planned.get("never"):
-        loses_pods = is_replaced and "job" not in planned  # there is no plan if its PriorityClass is gone
-        if loses_pods or obstacle != checks.try_out(_runnable(job, before), wanted, "update").get("never"):
+        loses_pods = is_replaced and not planned["job"]  # there is no plan if its PriorityClass is gone
+        if loses_pods or obstacle != checks.try_out(_runnable(job, before), "update", is_array=is_array).get("never"):
             refusals.append(obstacle)
     if never := "; ".join(dict.fromkeys(filter(None, refusals))):
-        raise click.ClickException(f"it is unchanged, as it could not run: {never}")
+        raise Error(f"it is unchanged, as it could not run: {never}")
     if is_replaced:
         cluster.request("POST", job.found.resource.path(job.namespace), trial, {"dryRun": "All"})
     if obstacle:

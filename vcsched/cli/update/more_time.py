@@ -2,14 +2,14 @@
 
 from math import inf
 
-import click
-
-from vcsched.cli.client import asking
-from vcsched.cli.client.cluster import Cluster
-from vcsched.cli.client.polling import poll
-from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.update.changes import TimeChange, has_pod_deadline
-from vcsched.cli.workloads.finding import VCJOB
+from vcsched.client.access import asking
+from vcsched.client.access.cluster import Cluster
+from vcsched.client.errors import Error, NotFoundError
+from vcsched.client.logs.progress import Progress
+from vcsched.client.notes import say
+from vcsched.client.polling import poll
+from vcsched.client.workloads.finding import VCJOB
 from vcsched.conf.duration import short_duration
 from vcsched.kube import keys
 from vcsched.kube.workloads.outline import Obj, at, items, text
@@ -33,26 +33,26 @@ def limit_s(job: Progress, given: Obj) -> int:
 
 
 def wanted_s(cluster: Cluster, job: Progress, given: Obj, how_to_restart: str) -> int:
-    """Return the limit that `--time` asks for. Raises `click.ClickException` if a started job cannot get it."""
+    """Return the limit that `--time` asks for. Raises `Error` if a started job cannot get it."""
     if has_pod_deadline(job.obj) or any(at(pod, "spec.activeDeadlineSeconds") for pod in _going_on(job)):
-        raise click.ClickException(
+        raise Error(
             f"its pods have their own time limit, which Kubernetes cannot extend once they run; {how_to_restart}"
         )
     if not (present_s := poll(lambda: _fetched_limit_s(cluster, job, given), RECORD_S, 0.2)):
-        raise click.ClickException(f"it has started without a time limit; {how_to_restart}")
+        raise Error(f"it has started without a time limit; {how_to_restart}")
     change: TimeChange = given["time"]
     if (new_s := change.applied_to(present_s)) < present_s:
-        raise click.ClickException(f"it has started, so its time limit of {_shown(present_s)} can only be raised")
+        raise Error(f"it has started, so its time limit of {_shown(present_s)} can only be raised")
     return new_s
 
 
 def ask(cluster: Cluster, job: Progress, given: Obj, seconds: int, dry_run: dict[str, str]) -> None:
-    """Ask for a longer limit, and wait until the scheduler has granted it. Raises `click.ClickException` if not."""
+    """Ask for a longer limit, and wait until the scheduler has granted it. Raises `Error` if not."""
     before_s = limit_s(job, given)
     meta = {"uid": job.obj["metadata"]["uid"], "annotations": {keys.RUNNING_ESTIMATE: f"{seconds}s"}}
     cluster.request("PATCH", job.found.path, {"metadata": meta}, dry_run)
     if not dry_run and not poll(lambda: _fetched_limit_s(cluster, job, given) >= seconds, CONFIRMATION_S, 0.2):
-        raise click.ClickException(
+        raise Error(
             f"it now asks for {_shown(seconds)}, but the scheduler has not confirmed that; see `vcsched explain "
             f"{job.found}`"
         )
@@ -68,8 +68,8 @@ def _explained_limit_s(job: Progress, given: Obj) -> int:
     kind = "vcjob" if job.found.source is VCJOB else "job"
     query = {"kind": "job", "key": f"{job.namespace}/{job.obj['metadata']['name']}", "owner": kind}
     try:
-        answer = asking.ask(given["daemon"], given["token"], "/explain", query)
-    except asking.NotFoundError:
+        answer = asking.ask("/explain", query)
+    except NotFoundError:
         return 0
     return (at(answer, "startedLimitSeconds") or 0) if text(answer, "kind").lower() == kind else 0
 

@@ -6,14 +6,14 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
-import click
-
-from vcsched.cli.client.cluster import Cluster
-from vcsched.cli.client.polling import poll
-from vcsched.cli.logs.progress import Progress, say
-from vcsched.cli.submit import creation, manifest
 from vcsched.cli.update.changes import annotate, templates
-from vcsched.cli.workloads.finding import VCJOB, Found
+from vcsched.client.access.cluster import Cluster
+from vcsched.client.errors import Error
+from vcsched.client.logs.progress import Progress
+from vcsched.client.notes import say
+from vcsched.client.polling import poll
+from vcsched.client.submit import creation, manifest
+from vcsched.client.workloads.finding import VCJOB, Found
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod, PodGroup
@@ -26,22 +26,22 @@ _GENERATED_LABELS = ("controller-uid", "job-name", keys.BATCH_CONTROLLER_UID, ke
 
 
 def check_replaceable(job: Progress, *, is_allowed: bool) -> None:
-    """Raise `click.ClickException` if deleting and recreating a job could lose something, such as finished work.
+    """Raise `Error` if deleting and recreating a job could lose something, such as finished work.
 
     A job that `submit` did not create may be recreated only if the user gave --replace (`is_allowed`).
     """
     if owners := items(job.obj, "metadata.ownerReferences"):
-        raise click.ClickException(f"it belongs to {owners[0]['kind'].lower()}/{owners[0]['name']}; change that")
+        raise Error(f"it belongs to {owners[0]['kind'].lower()}/{owners[0]['name']}; change that")
     if at(job.obj, "status.succeeded") or at(job.obj, "status.failed"):
-        raise click.ClickException("some of its pods have ended, and would run again; cancel it, and submit the rest")
+        raise Error("some of its pods have ended, and would run again; cancel it, and submit the rest")
     if at(job.obj, "metadata.finalizers"):
-        raise click.ClickException("it has a finalizer, so its name would stay taken; cancel it, and submit it again")
+        raise Error("it has a finalizer, so its name would stay taken; cancel it, and submit it again")
     if any(each.get("volumeClaim") for each in items(job.obj, "spec.volumes")):
-        raise click.ClickException("its volume claims would be deleted with it; cancel it, and submit it again")
+        raise Error("its volume claims would be deleted with it; cancel it, and submit it again")
     if job.found.source is VCJOB and VCJOB.status_of(job.obj).state:
-        raise click.ClickException("its replacement would not be suspended; resume it first")
+        raise Error("its replacement would not be suspended; resume it first")
     if not (is_allowed or job.is_submitted):
-        raise click.ClickException(
+        raise Error(
             "Kubernetes cannot change that in place; --replace deletes the job with whatever it owns, and creates it "
             "again with the change"
         )
@@ -86,7 +86,7 @@ def replace(cluster: Cluster, job: Progress, old: Obj, new: Obj) -> None:
     """
     found, uid = job.found, job.obj["metadata"]["uid"]
     has_service = job.is_submitted and at(old, "spec.template.spec.subdomain")
-    services = [manifest.service(old["metadata"])] if has_service else []
+    services = [manifest.service(old["metadata"]["name"], job.namespace)] if has_service else []
     for each in old, new:  # the PodGroup of a vcjob has its annotations, and exists before its pods
         for carrier in templates(each) + [each] * (found.source is VCJOB):
             annotate(carrier, keys.REPLACED_JOB, uid)
@@ -99,7 +99,7 @@ def replace(cluster: Cluster, job: Progress, old: Obj, new: Obj) -> None:
             _await_collection(cluster, job)
         try:
             refusal = _post(cluster, found, [new, *services], force=False)
-        except (ApiError, click.ClickException) as error:
+        except (ApiError, Error) as error:
             failure = error.message
             _post(cluster, found, [old, *services], force=True)
     except BaseException:
@@ -107,7 +107,7 @@ def replace(cluster: Cluster, job: Progress, old: Obj, new: Obj) -> None:
         raise
     Path(file.name).unlink()
     if failure:
-        raise click.ClickException(f"it was submitted again as before, since the change failed: {failure}")
+        raise Error(f"it was submitted again as before, since the change failed: {failure}")
     if refusal:
         say(f"Warning: {found} cannot run yet: {refusal}")
 

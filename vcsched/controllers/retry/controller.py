@@ -19,6 +19,7 @@ even if the retry controller is not running.
 
 import asyncio
 import logging
+import math
 import time
 from collections.abc import Awaitable, Container
 
@@ -29,24 +30,27 @@ from vcsched.controllers.objects import NORMAL, Note, Obj, seconds, timestamp
 from vcsched.controllers.pod_status import REJECTED, TIME_LIMIT, WatchedPod, cause_of
 from vcsched.controllers.pods import FAILED, SUCCEEDED, Pods
 from vcsched.controllers.retry import verdicts
+from vcsched.controllers.retry.counting import RunCounts
 from vcsched.controllers.retry.deleted_namespaces import DeletedNamespaces
-from vcsched.controllers.retry.verdicts import EXCUSED, NONE, RESTARTED, SURVIVOR, Rank, Verdict
+from vcsched.controllers.retry.verdicts import EXCUSED, FURTHER_RUN, NONE, RESTARTED, SURVIVOR, Rank, Runs, Verdict
 from vcsched.controllers.settings import Settings
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys
 from vcsched.kube.http.client import STRATEGIC_PATCH
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.workloads import runs
 from vcsched.kube.workloads.retries import DOUBLINGS, IS_REPLACEMENT, earlier_ignored
 from vcsched.model.gotext import parse_int
+from vcsched.runner.plan import ASKS_FOR_RUN, MOST_RUNS
 
 log = logging.getLogger(__name__)
 
-_SILENT_ENDS = (keys.REASON_NODE_LOST, "DeletionByPodGC", "DeletionByTaintManager")
 _BATCH = 32
 _PAUSED_S = 5.0  # between looks at whether evictions are still paused
 _EVENTS = {
     EXCUSED: "The failure uses no retry, because another pod of the gang was disrupted",
-    RESTARTED: "The gang restarts without using a retry, because its pods cannot go on together after a disruption",
+    RESTARTED: "The gang restarts without using a retry, because its pods cannot go on when one is replaced",
+    FURTHER_RUN: "The job goes back to its queue for a further run",
 }
 
 
@@ -62,6 +66,7 @@ class RetryController:
         self._settings = settings
         self._heartbeats = Heartbeats(cluster)
         self._gangs: dict[str, dict[str, Rank]] = {}  # by key and pod uid
+        self._counts = RunCounts()
         self._has_warned = False
         self._deleted_namespaces = DeletedNamespaces(cluster)
         self._work = WorkQueue("retry", self._reconcile)
@@ -81,7 +86,11 @@ class RetryController:
         ranks = self._gangs.setdefault(key, {})
         old = ranks.pop(meta.uid, None)
         if old is not None and _stage(old.verdict) > _stage(rank.verdict):  # the watch lags behind our write
-            rank.verdict, rank.ignored = old.verdict, old.ignored
+            rank.verdict, rank.ignored, rank.runs = old.verdict, old.ignored, old.runs
+        rank.counted_as = key if is_gang else f"{meta.namespace}/{job} {annotations.get(keys.COMPLETION_INDEX)}"
+        if rank.verdict == NONE:
+            rank.runs = old.runs if old is not None else self._counts.for_new(rank.counted_as)
+        self._counts.note(rank.counted_as, rank, is_over=rank.failed or rank.deleting or not exists)
         if (
             exists
             and pod.status.phase != SUCCEEDED
@@ -127,16 +136,27 @@ class RetryController:
     async def _write(self, key: str, rank: Rank, verdict: Verdict) -> None:
         earlier = earlier_ignored(rank.ignored, rank.verdict.status)
         namespace, ignored = key.partition("/")[0], _ignored_failures(earlier, verdict)
-        types = [keys.OWN_FAILURE] + [keys.TIME_LIMIT_REACHED] * (verdict.reason == TIME_LIMIT)
+        is_at_limit = verdict.reason == TIME_LIMIT
+        types = [keys.OWN_FAILURE] + [keys.TIME_LIMIT_REACHED] * is_at_limit
+        types += [keys.LAST_RUN] * (is_at_limit and rank.max_runs > 1)
         fields = verdict._asdict() | {"lastTransitionTime": timestamp(time.time())}
         fields |= {"message": IS_REPLACEMENT} if earlier else {}
+        conditions, annotations = [{"type": each, **fields} for each in types], {keys.INDEX_IGNORED_FAILURES: ignored}
+        if rank.verdict == NONE:
+            if not rank.node:  # its predecessor may have been listed after it
+                rank.runs = max(rank.runs, self._counts.for_new(rank.counted_as))
+            restarts, requeues = rank.runs
+            annotations |= {keys.RESTARTS: restarts, keys.REQUEUES: requeues}
+            run = {"type": keys.RUN, "status": "True", "reason": runs.FORMAT, "message": str(requeues)}
+            conditions += [fields | run] * bool(requeues)
         patch: Obj = {
-            "metadata": {"uid": rank.uid, "annotations": {keys.INDEX_IGNORED_FAILURES: str(ignored)}},
-            "status": {"conditions": [{"type": each, **fields} for each in types]},
+            "metadata": {"uid": rank.uid, "annotations": {key: str(count) for key, count in annotations.items()}},
+            "status": {"conditions": conditions},
         }
         await self._cluster.client.patch(kinds.POD.path(namespace, rank.name, "status"), encode(patch), STRATEGIC_PATCH)
         rank = self._gangs[key].get(rank.uid, rank)
         rank.verdict, rank.ignored = verdict, ignored
+        self._counts.note(rank.counted_as, rank, is_over=rank.failed)
         if verdict in _EVENTS:
             pod = {"metadata": {"namespace": namespace, "name": rank.name, "uid": rank.uid}}
             self._cluster.record(kinds.POD, pod, Note(verdict.reason, _EVENTS[verdict], NORMAL))
@@ -168,29 +188,32 @@ def _stage(verdict: Verdict) -> tuple[bool, ...]:
     return verdict.is_final, verdict == SURVIVOR, verdict != NONE
 
 
-def _strands_peers(pod: WatchedPod) -> bool:
-    """Return whether a pod ran torchrun and was lost with its node, which leaves the other ranks stuck.
-
-    A lost node closes no connection, so the other ranks would wait for up to 30 minutes. This is assumed only for
-    torchrun, since other programs may let a replacement pod join.
-    """
-    is_lost = pod.status.phase == FAILED and pod.condition(keys.DISRUPTION_TARGET).reason in _SILENT_ENDS
-    is_kept = (pod.metadata.annotations or {}).get(keys.KEEP_BROKEN_GANG) == "true"
-    return is_lost and not is_kept and any("torchrun" in word for each in pod.spec.containers for word in each.command)
-
-
 def _rank(pod: WatchedPod) -> Rank:
-    meta, said = pod.metadata, pod.condition(keys.OWN_FAILURE)
+    meta, said, annotations = pod.metadata, pod.condition(keys.OWN_FAILURE), pod.metadata.annotations or {}
+    stop = pod.condition(keys.STOPPED)
+    may_ask = stop.reason in ("", keys.REASON_TIME_LIMIT)  # a job whose GPUs were idle gets no further run
+    at_limit = may_ask and annotations.get(keys.REQUEUE_AT_LIMIT) == "true"
+    started_s, deadline_s = seconds(pod.status.start_time), pod.spec.active_deadline_seconds
+    limit_s = seconds(stop.last_transition_time) or (started_s + deadline_s if started_s and deadline_s else math.inf)
+    has_asked = any(end.exit_code == ASKS_FOR_RUN for end in pod.ends)
     return Rank(
         name=meta.name,
         uid=meta.uid,
         node=pod.spec.node_name,
         verdict=Verdict(said.status, said.reason),
         cause=cause_of(pod),
-        strands_peers=_strands_peers(pod),
+        is_kept=annotations.get(keys.KEEP_BROKEN_GANG) == "true",
         failed=pod.status.phase == FAILED,
         deleting=bool(meta.deletion_timestamp),
-        started_s=seconds(pod.status.start_time),
+        started_s=started_s,
         finished_s=pod.finished_s,
-        ignored=parse_int((meta.annotations or {}).get(keys.INDEX_IGNORED_FAILURES, ""), 32) or 0,
+        runs=Runs(_count(annotations, keys.RESTARTS), runs.requeues_before(pod.status.conditions) or 0),
+        max_runs=min(_count(annotations, keys.MAX_RUNS), MOST_RUNS),
+        asks_for_run=(may_ask and has_asked) or (at_limit and cause_of(pod) == TIME_LIMIT),
+        limit_s=limit_s if at_limit else math.inf,
+        ignored=_count(annotations, keys.INDEX_IGNORED_FAILURES),
     )
+
+
+def _count(annotations: dict[str, str], key: str) -> int:
+    return parse_int(annotations.get(key, ""), 32) or 0

@@ -77,3 +77,7 @@ class Asker:
         Return None if the token may list them cluster-wide.
         """
         return await asyncio.to_thread(self._scheduling.io.listable, token, namespaces, self._caller_namespace)
+
+    async def with_logs(self, token: str, namespaces: Collection[str]) -> Collection[str] | None:
+        """Do what `listable` does for the right to read the logs of pods."""
+        return await asyncio.to_thread(self._scheduling.io.listable, token, namespaces, self._caller_namespace, True)

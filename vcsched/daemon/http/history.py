@@ -3,7 +3,7 @@
 The session thread is not involved. A slow history thus cannot delay scheduling, and a standby replica can answer too.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -15,10 +15,11 @@ from vcsched.daemon.http.questions import Refused, in_json, sight_of
 from vcsched.daemon.http.server import Asked, Route
 from vcsched.daemon.http.sight import Listable, Sights
 from vcsched.kube.certificates import fingerprint
+from vcsched.kube.http.errors import ApiError
 
 TIMEOUT = aiohttp.ClientTimeout(total=45.0, connect=3.0)
 _IF_PENDING = "if its pod waits for a volume, an administrator can set custom.history_storage_class"
-_ADDITION_TIMEOUT = aiohttp.ClientTimeout(total=2.0)  # `jobs` and `explain` go on without the load of GPUs
+_ADDITION_TIMEOUT = aiohttp.ClientTimeout(total=2.0)  # commands go on without the load of GPUs, or the last lines
 MOST_WAITING = 16
 """The most requests that may wait for the history.
 
@@ -32,23 +33,36 @@ _OFF = (
 _OTHER_CERTIFICATE = "has another certificate than the scheduler; give both the same one, and restart them"
 
 
+async def _nowhere(_: str, __: Collection[str]) -> list[str]:
+    return []
+
+
 class HistoryProxy:
     """Forwards `/history` requests to the history process.
 
     `token_file` is read for each request, because the kubelet renews the token. `certificate` returns the scheduler's
     own certificate, which the history must present too. If it returns b"", the system's authorities verify the history.
+    `with_logs` returns the namespaces in which a token may read logs.
     """
 
-    def __init__(self, url: str, token_file: str, listable: Listable, certificate: Callable[[], bytes] = bytes) -> None:
+    def __init__(
+        self,
+        url: str,
+        token_file: str,
+        listable: Listable,
+        certificate: Callable[[], bytes] = bytes,
+        with_logs: Listable = _nowhere,
+    ) -> None:
         self._certificate = certificate
         self._url = url.rstrip("/")
         self._token_file = token_file
         self._see = Sights(listable, self._namespaces).of
+        self._with_logs = with_logs
         self._waiting = 0
 
     def routes(self, prefix: str = "") -> dict[str, Route]:
         """Return the routes that `history.answers` describes."""
-        names = "jobs", "job", "usage", "export", "gpus"
+        names = "jobs", "job", "usage", "export", "gpus", "output"
         return {f"{prefix}/history/{name}": in_json(partial(self._answer, name)) for name in names}
 
     async def timeline(self, query: Mapping[str, str]) -> Any:
@@ -59,7 +73,21 @@ class HistoryProxy:
         if name == "gpus" and not self._url:  # clients ask along with every list of jobs, and a browser logs errors
             return msgspec.Raw(b'{"jobs":[]}')
         hidden = (await sight_of(asked, asked.query.get("namespace", ""), self._see)).hidden
-        return msgspec.Raw(await self._post(name, asked.query, sorted(hidden.allowed) if hidden else None))
+        visible = sorted(hidden.allowed) if hidden else None
+        if name == "output" and not asked.is_local:
+            visible = [await self._logs_namespace(asked)]
+        return msgspec.Raw(await self._post(name, asked.query, visible))
+
+    async def _logs_namespace(self, asked: Asked) -> str:
+        """Return the namespace of a question if the caller may read its logs. Raises `Refused`."""
+        namespace = asked.query.get("namespace", "")
+        try:
+            allowed = await self._with_logs(asked.token, [namespace]) if namespace else ()
+        except (ApiError, TimeoutError) as error:
+            raise Refused(f"the API server could not review the token: {error}", 503) from None
+        if allowed is not None and namespace not in allowed:
+            raise Refused(f"you may not read the logs of namespace {namespace or '(none is given)'}", 403)
+        return namespace
 
     async def _namespaces(self) -> list[str]:
         return msgspec.json.decode(await self._post("namespaces", {}, None), type=list[str])
@@ -78,7 +106,7 @@ class HistoryProxy:
                 json={"query": dict(query), "visible": visible},
                 headers={"Authorization": f"Bearer {token}"} if token else {},
                 allow_redirects=False,
-                timeout=_ADDITION_TIMEOUT if name == "gpus" else TIMEOUT,
+                timeout=_ADDITION_TIMEOUT if name in ("gpus", "output") else TIMEOUT,
                 ssl=aiohttp.Fingerprint(fingerprint(pem)) if (pem := self._certificate()) else True,
             ) as reply:
                 body = await reply.read()

@@ -13,11 +13,12 @@ from vcsched.kube.workloads.summary import summary_of
 class Terminated(Wire, frozen=True, kw_only=True):
     """The state of a terminated container.
 
-    Its message is not read, because that may be a part of the container's log.
+    Its message may be a part of the container's log, so only those who may read logs get it.
     """
 
     exit_code: int = 0
     reason: str = ""
+    message: str = ""
     finished_at: datetime | None = None
 
 

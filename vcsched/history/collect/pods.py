@@ -18,6 +18,7 @@ from vcsched.kube.workloads.arrays import task_of
 from vcsched.kube.workloads.failures import by_kind
 from vcsched.kube.workloads.interruptions import was_interrupted
 from vcsched.kube.workloads.references import controller_uid
+from vcsched.kube.workloads.runs import REQUEUED, is_requeued
 from vcsched.kube.workloads.status import STOP_REASONS, has_crashed, is_driver
 from vcsched.kube.workloads.summary import cancellation_in
 from vcsched.model import podflags
@@ -38,7 +39,7 @@ from vcsched.model.job_state import (
 from vcsched.model.outages import tolerated_outage_s
 from vcsched.model.work import unix_time
 
-_LONGEST_TEXT = 500
+_LONGEST_TEXT, _LONGEST_OUTPUT = 500, 4096
 _PULL_ERRORS = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName")
 _ONE_EVICTION_S = 60.0  # pods that ran together and go within this time are one eviction, unless for different jobs
 
@@ -53,7 +54,7 @@ def as_text(text: str) -> str:
 
 def state_after(reason: str) -> str:
     """Return the state of a pod whose run has ended for `reason`, in the terms of `job_state.pod_state`."""
-    return reason if reason in (COMPLETED, EVICTED, DELETED, UNKNOWN) else FAILED
+    return reason if reason in (COMPLETED, EVICTED, DELETED, UNKNOWN) else DELETED if reason == REQUEUED else FAILED
 
 
 def _is_on_node(pod: DetailedPod) -> bool:
@@ -164,6 +165,8 @@ class TrackedPod:
         self._measure(pod, known)
         summary = known.summary(self.job.progress.owner)
         self.has_crash = not self.is_leaving and _has_crash(pod, is_array=bool(summary and summary.progress))
+        if self.run is not None and keys.JUDGE_FAILURES in pod.metadata.annotations:
+            self._note_output(self.run, pod)
         if (run := self.run) is None or not self.is_running:
             return
         if run.task is None and summary is not None and summary.tasks:
@@ -184,9 +187,30 @@ class TrackedPod:
             self._session_end = sessions.end_if_stopped(pod)
         if has_ended:
             self._end_as_reported(run, pod, [end for each in statuses if (end := each.state.terminated)], now)
+            if is_requeued(pod.status.conditions):
+                self._note_requeue(run)
         elif crashes := [end for each in statuses if (end := each.last_state.terminated) and end.exit_code]:
             # With restartPolicy OnFailure no pod fails: its Job deletes it after some of these.
             self._note_failure(run, seconds(crashes[0].finished_at, now), crashes[0].reason, crashes[0].exit_code)
+
+    def _note_output(self, run: RunRecord, pod: DetailedPod) -> None:
+        """Record what is left of the output of a pod of `submit`, and whether its end has led to a further run.
+
+        The kubelet copies the last 2 KiB of a failed container's log into its status.
+        """
+        if kept := pod.metadata.annotations.get(keys.KEPT_OUTPUT):
+            self.job.kept_output = printable(kept[:_LONGEST_OUTPUT])
+        for end in filter(None, (each.state.terminated for each in pod.status.container_statuses[:1])):
+            if end.message and end.reason in ("Error", "OOMKilled"):
+                run.last_lines = end.message[-_LONGEST_OUTPUT:].replace("\0", "")
+        if not self.is_running and run.reason != REQUEUED and is_requeued(pod.status.conditions):
+            self._note_requeue(run)
+
+    def _note_requeue(self, run: RunRecord) -> None:
+        """Take back the failure of a pod, because its job goes on in a further run."""
+        progress, run.reason, run.cause = self.job.progress, REQUEUED, ""
+        if run.ended >= progress.last_start:
+            progress.failure, progress.peers, progress.stop_reason, progress.stopped = None, [], "", 0.0
 
     def lose(self, since: float) -> None:
         """Record that the pod ended because its node was lost at the time `since`. This replaces any other cause."""

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from sqlalchemy import func, select
 
 from vcsched.conf.duration import wait_text
-from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN, Entry, Run, Timeline
+from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN, Entry, LastLines, Output, Run, Timeline
 from vcsched.history.records import DELETED, EVICTED, LOST_NODE, OPEN, JobRecord, ending_text, read_ending
 from vcsched.history.store.arrays import blame_lowest_tasks, failed_tasks
 from vcsched.history.store.listing import fields_for, with_sums
@@ -24,12 +24,13 @@ from vcsched.kube.keys import (
     REASON_PREEMPTION,
 )
 from vcsched.kube.workloads.failures import Exit, failed_first, failures_text, is_text_of
+from vcsched.kube.workloads.runs import REQUEUED
 from vcsched.model.work import hours_text
 
 MOST_RUNS = 1_000
 _TOGETHER_S = 10.0  # pods that start within this time are one entry
 _NAMED_NODES = 4
-_NO_FAILURES = ("", COMPLETED, EVICTED, DELETED, UNKNOWN)
+_NO_FAILURES = ("", COMPLETED, EVICTED, DELETED, UNKNOWN, REQUEUED)
 _MAY_RUN = "such a pod may still run, or may have finished, if its node was only cut off"
 _CAUSES = {
     REASON_EVICTION_API: "a node drain or another eviction request",
@@ -67,6 +68,15 @@ def timeline(query: Query) -> Timeline:
     return Timeline(
         job=shown, labels=job.labels, entries=entries, runs=first, run_count=count, outcome=whole, **covered
     )
+
+
+def output(query: Query) -> Output:
+    """Answer `/history/output`."""
+    job = _find(query)
+    statement = select(runs).where(runs.c.job == job.uid, runs.c.last_lines.is_not(None))
+    rows = query.db.execute(statement.order_by(runs.c.started.desc(), runs.c.pod.desc()).limit(MOST_RUNS)).all()
+    last = [LastLines(**fields_for(LastLines, row)) for row in reversed(rows)]
+    return Output(uid=job.uid, kind=job.kind, kept_output=job.kept_output or "", runs=last)
 
 
 def _end(query: Query, job: JobRecord, counts: str, cause: str) -> Entry:
@@ -123,6 +133,8 @@ def _attempts(by_start: list[Run], job: JobRecord, events: list[Entry]) -> Itera
         more = f" and {len(nodes) - _NAMED_NODES:,} more" if len(nodes) > _NAMED_NODES else ""
         message = f"{_pods(len(group))} on {', '.join(nodes[:_NAMED_NODES])}{more}"
         yield Entry(at=group[0].started, what="started", message=message)
+        if requeued := [run.ended for run in group if run.ended is not None and run.reason == REQUEUED]:
+            yield Entry(at=max(requeued), what="requeued", message="it went back to its queue for a further run")
         failed = [(run.ended, run) for run in group if run.ended is not None and run.reason not in _NO_FAILURES]
         if not failed:
             continue

@@ -85,13 +85,17 @@ class IOProcess:
         body: bytes = self._ask("read", path, timeout_s).result(timeout_s)
         return body
 
-    def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
+    def listable(
+        self, token: str, namespaces: Collection[str], caller_namespace: str = "", of_logs: bool = False
+    ) -> list[str] | None:
         """Return the namespaces among `namespaces` in which the owner of `token` may list jobs.
 
-        Return None if the owner may list them cluster-wide. For `caller_namespace`, see `reviews.listable`. Raises
+        Return None if the owner may list them cluster-wide. For the other arguments, see `reviews.listable`. Raises
         `ApiError` or TimeoutError.
         """
-        allowed: list[str] | None = self._ask("listable", token, tuple(namespaces), caller_namespace).result(_ANSWER_S)
+        allowed: list[str] | None = self._ask("listable", token, tuple(namespaces), caller_namespace, of_logs).result(
+            _ANSWER_S
+        )
         return allowed
 
     def certificate(self, secret: str) -> bytes:

@@ -3,18 +3,17 @@
 A Job's indexes begin at 0: index 0 stands for the first task number, index 1 for the second, and so on.
 """
 
-import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
 from vcsched.kube import keys
 from vcsched.kube.workloads.outline import Obj, items, number_in, text
+from vcsched.spans import spans_of
 
 VARIABLE = "VCSCHED_ARRAY"
 """The environment variable that lists an array's task numbers, if they differ from the pods' indexes."""
 MOST_TASKS = 100_000
 _LONGEST_LIST = 4096  # characters; it is read again for each pod
-_SPAN = re.compile(r"([0-9]{1,9})(?:-([0-9]{1,9})(?::([1-9][0-9]{0,8}))?)?")
 
 
 class Array(NamedTuple):
@@ -31,12 +30,6 @@ class Array(NamedTuple):
     @property
     def is_renumbered(self) -> bool:
         return self.numbers != list(range(len(self.numbers)))
-
-
-def spans_of(listed: str) -> list[range]:
-    """Parse a list of task numbers such as `1-9:2,20` into ranges. An invalid entry gives an empty range."""
-    found = map(_SPAN.fullmatch, listed.split(","))
-    return [range(int(m[1]), int(m[2] or m[1]) + 1, int(m[3] or 1)) if m else range(0) for m in found]
 
 
 def numbers_of(listed: str) -> list[int]:

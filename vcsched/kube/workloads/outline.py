@@ -117,3 +117,9 @@ def number_in(value: Any) -> int | None:
     """Return the whole number that an annotation or label spells, or None."""
     is_number = isinstance(value, str) and value.isascii() and value.isdecimal() and len(value) <= 10
     return int(value) if is_number and int(value) <= MOST else None
+
+
+def variable_of(job: Obj, name: str) -> str | None:
+    """Return the value of a variable in a Job's pod template: "" if Kubernetes fills it in, None if it is absent."""
+    found = (each for container in items(job, "spec.template.spec.containers") for each in items(container, "env"))
+    return next((text(each, "value").replace("$$", "$") for each in found if each.get("name") == name), None)

@@ -104,7 +104,7 @@ class Replacements(Policy):
         if not (since := job.queued_since or recorded or self._take(job, origin.uid, replaced)):
             return False
         if not job.queued_since:
-            job.queued_since, job.created = since, max(job.released, since)
+            job.queued_since, job.created = since, max(job.released, job.requeued, since)
             self._cache.accounting.touch(job)
         condition = Condition(QUEUED_SINCE, "True", "Recorded", f"{origin.uid} {since:.0f}")
         for task in [] if recorded else origin.tasks[-_PODS:]:

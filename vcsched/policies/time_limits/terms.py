@@ -8,6 +8,7 @@ from vcsched.kube.workloads.references import controller_ref, controller_uid, co
 from vcsched.model.lengths import read_estimate
 from vcsched.model.work_kinds import BATCH, INTERACTIVE, UNKNOWN
 from vcsched.model.workloads.membership import Workloads
+from vcsched.policies.requeues import Requeues
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -104,14 +105,15 @@ def owner_uids(state: ClusterState, meta: ObjectMeta) -> list[str]:
 def clock_key(state: ClusterState, terms: Terms, task: Task) -> str:
     """Return the key of a pod's clock, or "" if the pod is or may be a service, and so has no time limit.
 
-    A gang has one clock. Each index of an array and each notebook has its own.
+    A gang has one clock. Each index of an array and each notebook has its own, and so has each run that a job asks for.
     """
     if task.work_kind == INTERACTIVE:
         return task.uid
     if task.work_kind != BATCH and not (task.work_kind == UNKNOWN and _is_owned_by_group(task)):
         return ""
     key = f"{terms.key} {_own_job(task)}" if terms.is_shared else terms.key
-    return key if terms.is_gang else key + array_task(state, task)
+    key += "" if terms.is_gang else array_task(state, task)
+    return f"{key} run {count + 1}" if (count := state.part(Requeues).count_before(task)) else key
 
 
 def array_task(state: ClusterState, task: Task) -> str:

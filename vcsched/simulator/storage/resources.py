@@ -67,6 +67,7 @@ _ADMISSION = "admissionregistration.k8s.io"
 _RBAC = "rbac.authorization.k8s.io"
 
 _BUILT_IN: tuple[Resource, ...] = (
+    Resource("", "v1", "PodTemplate", "podtemplates"),
     Resource("", "v1", "ConfigMap", "configmaps", short=("cm",)),
     Resource("", "v1", "Event", "events", short=("ev",)),
     Resource("", "v1", "LimitRange", "limitranges", short=("limits",)),

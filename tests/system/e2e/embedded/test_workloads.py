@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from tests.support.cli.asking import ask
 from tests.support.e2e.installation import WITH_AND_WITHOUT_CONTROLLERS
 from tests.support.e2e.operator_kinds import install, load
 from tests.support.workloads.described_kinds import DOCUMENTED_KINDS, simulation
@@ -19,7 +20,6 @@ from tests.support.workloads.operators import (
     samples,
     template,
 )
-from vcsched.cli.client.asking import ask
 from vcsched.kube import keys
 
 pytestmark = pytest.mark.slow

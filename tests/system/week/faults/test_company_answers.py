@@ -8,7 +8,7 @@ import pytest
 
 from tests.system.week.clock import HOUR, MINUTE
 from tests.system.week.faults.marks import require
-from vcsched.cli.explain import podgroup, words
+from vcsched.client.explain import podgroup, words
 
 pytestmark = pytest.mark.slow
 

@@ -9,10 +9,10 @@ from math import ceil
 import msgspec
 from msgspec.structs import replace
 
-from vcsched.cli.past.questions import gap_notes, paged
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.table import queue_name
 from vcsched.cli.replay.workload import MOST_PODS_IN_ALL, Arrival, Workload, in_order, marks_of, queue
+from vcsched.client.past.questions import gap_notes, paged
 from vcsched.history.answers import ENDED, Export, ExportedJob
 from vcsched.kube.keys import SCHEDULING_API
 from vcsched.kube.objects import (
@@ -34,9 +34,9 @@ NAME = "job history"
 _SERVICES = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "LeaderWorkerSet", "RayService", "Revision")
 
 
-def read(daemon: str, token: str, since: str, until: str) -> Workload:
+def read(since: str, until: str) -> Workload:
     """Return the jobs of a period that the user may see. Raises `SourceError` or `click.ClickException`."""
-    answer = paged(daemon, token, "/history/export", {"since": since, "until": until})
+    answer = paged("/history/export", {"since": since, "until": until})
     try:
         export = msgspec.convert(answer, Export)
         nodes, present = msgspec.convert(export.nodes, list[Node]), msgspec.convert(export.queues, list[Queue])

@@ -5,7 +5,7 @@ from unicodedata import normalize
 
 from vcsched.cli.replay.sources import slurm
 from vcsched.cli.replay.sources.sheet import Row, Sheet
-from vcsched.cli.text.gpu_types import type_advice
+from vcsched.client.text.gpu_types import type_advice
 
 _LONGEST_LABEL = 63
 

@@ -13,7 +13,7 @@ from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.table import queue_name
 from vcsched.cli.replay.sources.text import text_of
 from vcsched.cli.replay.workload import Workload, node_types, queue
-from vcsched.cli.text.gpu_types import type_advice
+from vcsched.client.text.gpu_types import type_advice
 from vcsched.kube import yaml_text
 from vcsched.kube.keys import SCHEDULING_API, USER
 from vcsched.kube.objects import Queue, decode

@@ -4,20 +4,20 @@ No job or run is rewritten. Any of these parts may exist already: releases 0.4.0
 raising the format, and `allow_rollback` lowers the format without removing anything.
 """
 
-from typing import Any
-
 from alembic import op
 from sqlalchemy import JSON, BigInteger, Boolean, Column, Double, Text, false, inspect, text
+
+from vcsched.history.store.migrations.columns import add_columns
 
 revision = "3"
 down_revision = "2"
 
 
 def upgrade() -> None:
-    _add("jobs", Column("created", Double), Column("booked_since", Double, server_default="0"))
-    _add("jobs", Column("is_outside", Boolean, server_default=false()))
-    _add("runs", Column("gpu_type", Text), Column("task", BigInteger), Column("devices", JSON))
-    _add("namespaces", Column("created", Double))
+    add_columns("jobs", Column("created", Double), Column("booked_since", Double, server_default="0"))
+    add_columns("jobs", Column("is_outside", Boolean, server_default=false()))
+    add_columns("runs", Column("gpu_type", Text), Column("task", BigInteger), Column("devices", JSON))
+    add_columns("namespaces", Column("created", Double))
     is_evicted = text("evicted IS NOT NULL")
     op.create_index(
         "evicted_runs_by_end",
@@ -44,10 +44,3 @@ def upgrade() -> None:
             "INSERT INTO idle_ends SELECT DISTINCT job, task, stopped FROM runs JOIN readings ON run = uid"
             " WHERE stopped IS NOT NULL"
         )
-
-
-def _add(table: str, *columns: Column[Any]) -> None:
-    present = {each["name"] for each in inspect(op.get_bind()).get_columns(table)}
-    for column in columns:
-        if column.name not in present:
-            op.add_column(table, column)

@@ -1,1 +1,0 @@
-"""How commands reach the API server and the scheduler."""

@@ -1,0 +1,1 @@
+"""The options, completions and output that several commands share."""

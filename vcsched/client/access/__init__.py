@@ -1,0 +1,1 @@
+"""How the client reaches the API server and the scheduler."""

@@ -1,0 +1,1 @@
+"""Waits for jobs, and determines their results."""

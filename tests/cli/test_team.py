@@ -11,7 +11,7 @@ from tests.support.e2e.installation import as_installed
 from vcsched.cli.main import main
 from vcsched.kube import keys
 from vcsched.simulator.cluster import ApiServer
-from vcsched.simulator.world import World
+from vcsched.simulator.world import World, with_runner
 
 pytestmark = pytest.mark.slow
 
@@ -25,7 +25,10 @@ def run(tmp_path_factory):
     for name, gpus in ("lab", 2), ("guests", 4):
         world.namespace(name)
         world.gang(f"of-{name}", cpu=100, requests={"nvidia.com/gpu": gpus}, queue="shared", namespace=name)
-    with ApiServer(world.objects()) as server:
+    home, runner = with_runner()
+    runner["template"]["spec"]["imagePullSecrets"] = [{"name": "pull"}]
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "pull", "namespace": "volcano-system"}}
+    with ApiServer([*world.objects(), home, runner, secret | {"type": "Opaque", "data": {"a": "YQ=="}}]) as server:
         kubeconfig = server.write_kubeconfig(tmp_path_factory.mktemp("teams") / "kubeconfig")
         with as_installed(kubeconfig) as daemon:
 
@@ -184,3 +187,25 @@ def test_the_queue_of_an_idle_team_is_deleted_only_after_the_team(run):
     lines = "team add idle", "queue delete idle", "team remove idle", "queue delete idle"
 
     assert [run(line).exit_code for line in lines] == [0, 1, 0, 0]
+
+
+def test_a_team_s_defaults_last_until_an_empty_file_removes_them(run, tmp_path):
+    def image():
+        manifest = run("submit -n defaulted --dry-run -o json true").stdout
+        return manifest and json.loads(manifest)["items"][0]["spec"]["template"]["spec"]["containers"][0]["image"]
+
+    images = []
+    for text in "image: ours\n", "imag: other\n", None, "":
+        (tmp_path / "defaults").write_text(text or "")
+        done = run("team add defaulted --group a" + f" --defaults {tmp_path}/defaults" * (text is not None))
+        images.append((done.exit_code == 0, image()))
+
+    assert images == [(True, "ours"), (False, "ours"), (True, "ours"), (True, "")]
+
+
+def test_the_secret_for_the_runner_s_image_is_copied_only_on_request(run):
+    line = "team add pulling --group a"
+
+    warned = ["--share-pull-secret" in run(f"{line} {flag}").stderr for flag in ("", "", "--share-pull-secret", "")]
+
+    assert warned == [True, True, False, False]

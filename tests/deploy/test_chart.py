@@ -530,3 +530,12 @@ def test_the_readme_s_job_starts_beside_the_default_installation_on_kind_with_tw
     world.session()
 
     assert world.bound("train") == 3
+
+
+def test_scripts_get_their_runner_from_the_scheduler_s_image_and_registry():
+    objects = chart(basic={"image_registry": "registry.example.com", "image_pull_secret": "pull"})
+    pod = objects["PodTemplate/vcsched-runner"]["template"]["spec"]
+    scheduler = objects[SCHEDULER]["spec"]["template"]["spec"]
+
+    assert pod["containers"][0]["image"] == scheduler["containers"][0]["image"]
+    assert pod["imagePullSecrets"] == [{"name": "pull"}]

@@ -147,6 +147,11 @@ ROWS = {
         "policies.node_health.failures._BACK_OFF": "Time for which a node that rejects pods is set aside",
         "model.maintenance.MARGIN_S": "Least time between a pod's end and the maintenance of its node",
     },
+    "[The runner](job-commands.md#the-runner)": {
+        "runner.gang.JOIN_S": "Wait of a Slurm script's first pod for the others, after which the job fails",
+        "runner.storage.EMPTY_S": "Time for which an empty volume gets neither the fence nor the kept output",
+        "client.logs.volume_reader.READ_S": "Wait of `logs` for the pod that reads the kept output",
+    },
     "[Node autoscalers](../tasks/autoscaling.md)": {
         "autoscaling.attempts.ANSWER_S": "Wait for the autoscaler after a gang's nodes have come, or in a fixed pool",
         "autoscaling.attempts.SETTLE_S": "Wait of a refused job once no nodes are on their way",

@@ -37,6 +37,16 @@ def test_logs_wait_for_the_start_and_name_the_rank_of_each_line(run):
     assert "its ranks are 0 to 1" in run("logs job/t --rank 2", ("", RUNS, RUNS)).stderr
 
 
+def test_a_submitted_job_that_has_completed_has_the_logs_of_its_pods(run):
+    pod = {"containers": [{"name": "main", "env": [{"name": "PET_NNODES", "value": "2"}]}]}
+    template = {"metadata": {"annotations": {keys.JUDGE_FAILURES: "true"}}, "spec": pod}
+    job = {"spec": {"template": template}, "status": {"conditions": [{"type": "Complete", "status": "True"}]}}
+
+    done = run("logs job/t", (job, ended(0), ended(0)))
+
+    assert (done.stdout, done.stderr) == ("[0] from t-0\n[1] from t-1\n", "")
+
+
 def test_a_condition_for_the_scheduler_s_own_use_is_not_given_as_the_reason(run):
     noted = WAITS | {"conditions": [{"type": keys.CHARGED_TO, "message": "research"}, *WAITS["conditions"]]}
 

@@ -179,11 +179,19 @@ def test_a_gpu_type_stays_as_written_if_no_single_one_matches_or_its_nodes_may_c
         ("--gres=gpu:1", "--gpus"),
         ("--mem 1G", "--memory"),
         ("-J a", "--name"),
+        ("--ntasks-per-node=2", "--directive ntasks-per-node="),
         ("--job-name a", "--name"),
     ],
 )
 def test_an_option_of_sbatch_is_refused_with_the_name_of_ours(theirs, ours):
     assert f"is an option of Slurm; give {ours}" in Submitted(f"{theirs} true").refusal
+
+
+def test_a_directive_on_the_command_line_overrides_the_script_s():
+    job = submitted("-N2 --ntasks-per-node=8", "--directive ntasks-per-node=2", "srun printenv SLURM_NTASKS")
+
+    assert job.run() == ("4\n" * 4, 0)
+    assert "--directive --nodelist" in submitted("-N2", "--directive nodelist=a").refusal
 
 
 def test_only_what_the_user_can_act_on_gets_a_warning_with_its_line():

@@ -6,7 +6,6 @@ import sys
 from codecs import BOM_UTF8
 from pathlib import Path
 
-import click
 import msgspec
 import pytest
 from click.testing import CliRunner
@@ -26,6 +25,8 @@ from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.client.access import asking
+from vcsched.client.access.connection import Connection, using
+from vcsched.client.errors import Error
 from vcsched.conf.reader import parse
 from vcsched.kube import keys
 from vcsched.reporting.dump.dump import dump_json
@@ -196,8 +197,8 @@ def test_answers_with_and_without_a_version_are_read_and_newer_ones_refused(monk
 
     monkeypatch.setattr(asking, "_direct", lambda *_: (200, b'{"formatVersion": 2}'))
 
-    with pytest.raises(click.ClickException, match="it has format 2"):
-        asking.ask(":1", "", "/explain", {})
+    with using(Connection(daemon=":1")), pytest.raises(Error, match="it has format 2"):
+        asking.ask("/explain", {})
 
 
 def test_a_recording_that_an_editor_has_saved_gives_the_same_jobs(tmp_path):

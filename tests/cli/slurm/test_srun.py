@@ -262,3 +262,7 @@ def test_tasks_that_start_mpi_do_not_each_run_as_the_only_rank(variable, options
     log, status = job_of("-n2", f"srun {options} {sys.executable} mpi.py; true").run()
 
     assert (status, "mpirun" in log, "rank 0 of 1" in log) == (code, bool(code), not code)
+
+
+def test_mpich_below_its_own_launcher_need_not_choose_between_two_managers():
+    assert job_of("-n2", "srun printenv MPIR_CVAR_PMI_VERSION").run() == ("1\n1\n", 0)

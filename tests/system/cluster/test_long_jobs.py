@@ -38,7 +38,7 @@ def folder(tmp_path):
 
 @pytest.mark.parametrize("trap", ['sbatch "$0"; exit 0', "scontrol requeue $SLURM_JOB_ID"])
 def test_a_script_that_asks_for_further_runs_finishes_its_work(user, folder, trap):
-    done = user.run(f"submit {POD} {folder} -f -", given=ASKS % trap)
+    done = user.run(f"submit {POD} {folder} --name long -f -", given=ASKS % trap)
 
     assert (done.returncode, Path("runs").read_text()) == (0, "run 0\nrun 1\nrun 2\n"), done
     assert not get("jobs.batch", "long")["status"].get("failed")

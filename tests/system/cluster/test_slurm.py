@@ -82,7 +82,7 @@ def test_srun_torchrun_trains_to_its_end_on_two_nodes(user, tmp_path):
 
 def test_the_script_runs_once_and_goes_on_when_all_tasks_have_ended(user, tmp_path):
     with shared("merge", tmp_path) as folder:
-        done = user.run(f"submit {POD} {folder} --gpus 1 -f -", given=MERGES)
+        done = user.run(f"submit {POD} {folder} --name merge --gpus 1 -f -", given=MERGES)
 
     assert (done.returncode, Path("total").read_text()) == (0, "merged 2 of 2\n"), done
     assert [each.read_text() for each in sorted(Path("out").iterdir())] == ["merge-0 0\n", "merge-1 0\n"]
@@ -97,7 +97,7 @@ def test_the_tasks_of_both_pods_find_the_first_by_its_host_name(user):
     assert (done.returncode, "[0] met 1@t-0 2@t-1 3@t-1\n" in done.stdout) == (0, True), done
 
 
-@pytest.mark.parametrize("step", ["srun absent", "srun --mpi=pmix python -V"])
+@pytest.mark.parametrize("step", ["srun absent", "srun --pty python -V"])
 def test_a_job_whose_step_has_not_run_fails_and_holds_back_the_next(user, step):
     done = user.run(f"submit {POD} --name first -f -", given=f"#!/bin/bash\n#SBATCH -N2\n{step}\necho ends\n")
     user.run(f"submit {POD} --name second --after first --force echo publishes")

@@ -167,6 +167,12 @@ JOB = together(
         "writable --volume.",
     ),
     click.option(
+        "--directive",
+        multiple=True,
+        metavar="NAME=VALUE",
+        help="An option of sbatch that overrides the script's, such as ntasks-per-node=2. Repeatable.",
+    ),
+    click.option(
         "--skip-directive",
         multiple=True,
         metavar="NAME",
@@ -198,7 +204,10 @@ class CommandForSlurmUsers(Command):
             return super().make_context(*args, **more)
         except click.NoSuchOption as error:
             theirs = error.option_name
-            ours = directives.READ.get(directives.long_name(theirs))
-            if not any(ours in each.opts for each in self.params):
+            name = directives.long_name(theirs)
+            ours, known = directives.READ.get(name), {option for each in self.params for option in each.opts}
+            if ours == "" and "--directive" in known:
+                ours = f"--directive {name}=VALUE"
+            elif ours not in known:
                 raise
             raise click.UsageError(f"{theirs} is an option of Slurm; give {ours}", error.ctx) from None

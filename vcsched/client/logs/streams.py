@@ -64,6 +64,8 @@ class Logs:
         if self._follow:
             self._readers.append(asyncio.create_task(self._report_dead_nodes()))
         try:
+            if job.end:  # the caller has fetched it
+                self._start_streams()
             while not job.end and (self._follow or not self._tasks):
                 await job.fetch(follows_update=True)
                 self._start_streams()

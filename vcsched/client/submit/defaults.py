@@ -21,7 +21,7 @@ from vcsched.kube.workloads.outline import Obj, mapping
 
 FILE = ".vcsched.yaml"
 MOST_BYTES = 64 << 10
-_OF_ONE_JOB = ("name", "namespace", "file", "pods", "array", "gpus", "rack", "after", "signal")
+_OF_ONE_JOB = ("name", "namespace", "file", "pods", "array", "gpus", "rack", "after", "signal", "directive")
 NAMES = tuple(name for name, option in OPTIONS.items() if option.read and name not in _OF_ONE_JOB)
 """The options that can have a default."""
 

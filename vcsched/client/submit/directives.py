@@ -14,12 +14,12 @@ READ = {
     "array": "--array", "chdir": "--workdir", "cpus-per-gpu": "--cpu", "cpus-per-task": "--cpu",
     "dependency": "--after", "gpus": "--gpus", "gpus-per-node": "--gpus", "gpus-per-task": "--gpus", "gres": "--gpus",
     "job-name": "--name", "mem": "--memory", "mem-per-cpu": "--memory", "mem-per-gpu": "--memory", "nodes": "--pods",
-    "ntasks": "--cpu", "ntasks-per-node": "--cpu", "output": "--log-dir", "partition": "--queue", "time": "--time",
-    "gpu-bind": "--gpus", "ntasks-per-gpu": "--gpus", "signal": "--signal", "constraint": "--gpu-type",
-    "error": "--log-dir", "open-mode": "--log-dir", "export": "--env", "exclude": "--selector", "no-requeue": "",
+    "ntasks": "", "ntasks-per-node": "", "output": "--log-dir", "partition": "--queue", "time": "--time",
+    "gpu-bind": "", "ntasks-per-gpu": "", "signal": "--signal", "constraint": "--gpu-type",
+    "error": "--log-dir", "open-mode": "", "export": "--env", "exclude": "", "no-requeue": "",
     "distribution": "",
 }  # fmt: skip
-"""The directives that are carried out, each with the option of `submit` that comes closest."""
+"""The directives that are carried out, each with the option of `submit` that does the same, if there is one."""
 WITHOUT_EFFECT = (
     "account", "qos", "nice", "priority", "reservation", "comment", "wckey", "clusters", "licenses", "mail-type",
     "mail-user", "requeue", "time-min", "exclusive", "oversubscribe", "overcommit", "contiguous", "switches",
@@ -59,11 +59,23 @@ class Directive(NamedTuple):
         return self.error(f"it cannot be carried out; {advice}, or give --skip-directive {name}")
 
 
-def read(script: Script, skipped: Collection[str]) -> dict[str, Directive]:
+def read(script: Script | None, added: Collection[str], skipped: Collection[str]) -> dict[str, Directive]:
     """Return a script's directives by their long names, without those that are `skipped`. Raises `InvalidError`.
 
     As in sbatch, the last of repeated directives wins, and directives after the first command are ignored.
+    Those that the command line has `added` come last.
     """
+    left_out = {long_name(each if each.startswith("-") else f"--{each}") for each in skipped}
+    found = {name: each for name, each in (_of_script(script) if script else {}).items() if name not in left_out}
+    for text in added:
+        found.update(_options(Directive("--directive", text)))
+    for name, each in found.items():
+        if name not in (*READ, *WITHOUT_EFFECT) and (name, each.value) != ("begin", "now"):
+            raise each.unsupported(name, _ADVICE.get(name, "remove it"))
+    return found
+
+
+def _of_script(script: Script) -> dict[str, Directive]:
     found, has_begun, late = dict[str, Directive](), False, ""
     for number, line in enumerate(script.text.split("\n"), 1):
         whole = Directive(f"{script.path}:{number}: #SBATCH", line.removeprefix("#SBATCH"))
@@ -75,11 +87,7 @@ def read(script: Script, skipped: Collection[str]) -> dict[str, Directive]:
             has_begun = True
     if late:
         say(f"Warning: {late} is ignored, as by Slurm; write it unindented, above the first command")
-    left_out = {long_name(each if each.startswith("-") else f"--{each}") for each in skipped}
-    for name, each in found.items():
-        if name not in (*READ, *WITHOUT_EFFECT, *left_out) and (name, each.value) != ("begin", "now"):
-            raise each.unsupported(name, _ADVICE.get(name, "remove it"))
-    return {name: each for name, each in found.items() if name not in left_out}
+    return found
 
 
 def _options(line: Directive) -> Iterator[tuple[str, Directive]]:

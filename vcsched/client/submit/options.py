@@ -64,6 +64,7 @@ OPTIONS = {
     "no-keep-output": Option("no_keep_output", None),
     "force": Option("force", None),
     "no-defaults": Option("no_defaults", None),
+    "directive": Option("directives", values.directive),
     "skip-directive": Option("skipped_directives", values.directive_names),
 }
 _UNSTATED = JobSpec()

@@ -287,7 +287,9 @@ class Translation:
             if len(meant & types) == 1 and self.spec.gpu_type in ("", *meant):
                 self.spec = self.spec.stating(gpu_type=meant.pop())
                 return
-        raise self._found["constraint"].unsupported("constraint", "choose nodes with --gpu-type or --selector")
+        known = f" ({', '.join(sorted(types))})" if (types := gpu_types("")[1]) else ""
+        advice = f"choose the nodes for {self._value('constraint')} with --gpu-type{known} or --selector"
+        raise self._found["constraint"].unsupported("constraint", advice)
 
     def _exported(self) -> dict[str, str]:
         """Return the variables that --export gives values. Those of the user's shell are never sent."""

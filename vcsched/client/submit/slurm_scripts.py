@@ -19,9 +19,10 @@ _CHOOSE = "give --in-every-pod to run it in each pod without `srun`, or --in-fir
 def translation_of(spec: JobSpec, skipped: tuple[str, ...]) -> Translation | None:
     """Return the translation of a job's directives, or None if the job is not one for Slurm."""
     script = spec.script
-    if not (spec.in_first_pod or (script and (script.has_directives or script.names("srun", "scontrol")))):
+    is_for_slurm = script and (script.has_directives or script.names("srun", "scontrol"))
+    if not (is_for_slurm or spec.in_first_pod or spec.directives):
         return None
-    found = directives.read(script, (*spec.skipped_directives, *skipped)) if script else {}
+    found = directives.read(script, spec.directives, (*spec.skipped_directives, *skipped))
     if script and script.has_directives:  # each pod stores it, and has an array's list in a variable
         spec = replace(spec, script=replace(script, word="", text=_LONG_LIST.sub(r"\1...", script.text)))
     return Translation(found, spec)

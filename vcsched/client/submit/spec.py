@@ -92,6 +92,7 @@ class JobSpec:
 
     force: bool = False
     no_defaults: bool = False
+    directives: tuple[str, ...] = ()
     skipped_directives: tuple[str, ...] = ()
     slurm: Slurm | None = None
     """What the job looks like to its script, if that is one for Slurm."""

@@ -127,6 +127,10 @@ def local_file(text: str) -> tuple[str]:
     return (text,)
 
 
+def directive(text: str) -> tuple[str]:
+    return (text if text.startswith("-") else f"--{text}",)
+
+
 def directive_names(text: str) -> tuple[str, ...]:
     return tuple(each.removeprefix("--") for each in text.split(","))
 

@@ -24,7 +24,8 @@ async def posing_as_manager(on_call: Callable[[], None]) -> AsyncIterator[dict[s
     address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
     pmix = {f"PMIX_SERVER_URI{version}": f"vcsched.0;tcp4://{address}" for version in _PMIX_VERSIONS}
     try:
-        yield pmix | {"PMIX_NAMESPACE": "vcsched-step", "PMI_PORT": address}
+        # Below its own `mpiexec`, MPICH would find the variables of two managers, and refuse to choose.
+        yield pmix | {"PMIX_NAMESPACE": "vcsched-step", "PMI_PORT": address, "MPIR_CVAR_PMI_VERSION": "1"}
     finally:
         server.close()
         for each in callers:

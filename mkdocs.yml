@@ -86,6 +86,7 @@ nav:
   - Reference:
       - Command line: docs/reference/cli.md
       - Job commands: docs/reference/job-commands.md
+      - Slurm's options and variables: docs/reference/slurm.md
       - Python client: docs/reference/client.md
       - explain, when, plan and replay: docs/reference/questions.md
       - Configuration: docs/reference/configuration.md

@@ -155,7 +155,7 @@ def test_one_value_gives_the_scheduler_alone():
     assert [
         name
         for name in names
-        if not re.search("/vcsched-(scheduler|tls|caller|user|request-pods|route|team|authors)", name)
+        if not re.search("/vcsched-(scheduler|tls|caller|user|request-pods|route|team|authors|runner)", name)
     ] == []
 
 
@@ -371,12 +371,17 @@ def test_the_schema_and_the_manual_know_every_value():
 def test_a_grant_opens_the_questions_and_no_port_forward():
     subjects = [{"kind": "Group", "name": "team"}]
     objects = chart(user_access={"grants": [{"namespace": "vision", "subjects": subjects}], "may_ask": []})
-    rule, token = objects["Role/vcsched-user-questions"]["rules"]
+    rule, runner, token = objects["Role/vcsched-user-questions"]["rules"]
     service = objects[f"Service/{rule['resourceNames'][0].split(':')[1]}"]["spec"]
 
     assert objects["RoleBinding/vcsched-user-questions"]["subjects"] == subjects
     assert rule["resources"] == ["services/proxy"]
     assert (token["resources"], token["resourceNames"]) == (["serviceaccounts/token"], ["vcsched-caller"])
+    assert (runner["resources"], runner["resourceNames"], runner["verbs"]) == (
+        ["podtemplates"],
+        ["vcsched-runner"],
+        ["get"],
+    )
     assert service["selector"] == objects[SCHEDULER]["spec"]["selector"]["matchLabels"]
     assert objects["RoleBinding/vcsched-user"]["metadata"]["namespace"] == "vision"
     assert {"ports": [{"port": 11253}]} in objects["NetworkPolicy/vcsched-scheduler"]["spec"]["ingress"]

@@ -18,10 +18,11 @@ from tests.support.e2e.operator_kinds import install, load
 from tests.support.harness import wire
 from tests.support.workloads.operators import example, operate
 from vcsched.cli.check_conf import check_conf
+from vcsched.client.submit import defaults
 from vcsched.kube.keys import NVIDIA_GPU
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
-from vcsched.simulator.world import World
+from vcsched.simulator.world import World, with_runner
 
 WORKLOADS = ("argo", "mpi", "pytorch", "ray", "serving", "spark")
 
@@ -56,7 +57,7 @@ def cluster(tmp_path_factory):
     world = World()
     for number in range(12):
         world.node(f"node-{number}", cpu=32, memory="256Gi", resources={NVIDIA_GPU: 8})
-    with ApiServer(world.objects(), Settings(pace=Pace(start_s=0.02, stop_s=0.02))) as server:
+    with ApiServer([*world.objects(), *with_runner()], Settings(pace=Pace(start_s=0.02, stop_s=0.02))) as server:
         tops = [example(name)[-1] for name in WORKLOADS]
         install(server, [obj for top in tops for obj in (top, *next(operate(top)))])
         kubeconfig = server.write_kubeconfig(tmp_path_factory.mktemp("manual") / "kubeconfig")
@@ -135,6 +136,8 @@ def test_the_yaml_is_valid_for_its_reader(page):
             if "tiers" in document:
                 done = CliRunner().invoke(check_conf, ["-"], input=yaml.safe_dump(document))
                 assert (done.exit_code, re.findall(r"(?m)^\S+ +(?:warning|error) .*", done.output)) == (0, [])
+            elif "image" in document:
+                assert defaults.parsed(block.text, defaults.FILE).options.keys() == document.keys()
             elif "kind" not in document:
                 assert chart(**document) != chart()
             elif document["kind"] != "Job":  # the scheduler reads only the outline of a Job

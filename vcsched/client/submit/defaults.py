@@ -41,7 +41,8 @@ def parsed(text: str, source: str) -> Defaults:
             raise ValueError("write one option on each line, such as `image: pytorch/pytorch`")
         return Defaults(source, dict(_option(str(name), value) for name, value in stated.items()))
     except (yaml.YAMLError, ValueError, RecursionError) as error:
-        raise InvalidError(printable(f"{source}: {' '.join(str(error).split())}")) from None
+        said = " ".join(str(error).replace('in "<unicode string>",', "in").split())
+        raise InvalidError(printable(f"{source}: {said}")) from None
 
 
 def _option(name: str, value: Any) -> tuple[str, list[str]]:

@@ -48,6 +48,7 @@ def test_every_user_may_ask_through_one_service_of_the_ready_schedulers_and_one_
         "https:vcsched-tls:https",
         "https:vcsched-tls-all:https",
         "vcsched-caller",
+        "vcsched-runner",
     }
 
 

@@ -10,12 +10,11 @@ from vcsched.client.errors import (
     NotFoundError,
     RefusedError,
     UnavailableError,
-    WaitTimeoutError,
 )
 
 if TYPE_CHECKING:
     from vcsched.client.answers import Explanation, Status
-    from vcsched.client.client import Client
+    from vcsched.client.client import Client, WaitTimeoutError
     from vcsched.client.wait.results import Result
     from vcsched.client.workloads.identity import Job
 else:

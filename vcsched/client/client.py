@@ -14,12 +14,12 @@ from vcsched.client.access.connection import Connection, default_namespace, usin
 from vcsched.client.answers import Explanation, Status, explanation_of, status_of
 from vcsched.client.arguments import CONNECTION, listed_words, options_of
 from vcsched.client.errors import (
+    Error,
     InvalidError,
     KubeconfigPathError,
     NotFoundError,
     RefusedError,
     UsageError,
-    WaitTimeoutError,
 )
 from vcsched.client.explain.lookup import is_timeline, look_up
 from vcsched.client.logs.finding import find_job, kind_and_name
@@ -42,6 +42,14 @@ ARRIVAL_S = 5.0
 
 
 Path = str | os.PathLike[str]
+
+
+class WaitTimeoutError(Error, TimeoutError):
+    """A wait has timed out. The jobs are not cancelled, and `results` has the current state of each."""
+
+    def __init__(self, message: str, results: Sequence[Result] = ()) -> None:
+        super().__init__(message)
+        self.results = list(results)
 
 
 class Client:

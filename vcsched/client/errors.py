@@ -1,11 +1,5 @@
 """The client's exceptions. Each message is one line that says what to do next."""
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from vcsched.client.wait.results import Result
-
 
 class Error(Exception):
     """The base class of the client's exceptions."""
@@ -57,11 +51,3 @@ class NotReadyError(UnavailableError):
 
 class NoSchedulerError(UnavailableError):
     """The cluster has no scheduler pod, or nothing answers at the scheduler's address."""
-
-
-class WaitTimeoutError(Error, TimeoutError):
-    """A wait has timed out. The jobs are not cancelled, and `results` has the current state of each."""
-
-    def __init__(self, message: str, results: Sequence[Result] = ()) -> None:
-        super().__init__(message)
-        self.results = list(results)

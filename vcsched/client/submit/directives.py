@@ -11,9 +11,9 @@ from vcsched.client.submit.script import Script
 from vcsched.kube.printable import printable
 
 READ = {
-    "array": "--array", "chdir": "--workdir", "cpus-per-gpu": "--cpu", "cpus-per-task": "--cpu",
-    "dependency": "--after", "gpus": "--gpus", "gpus-per-node": "--gpus", "gpus-per-task": "--gpus", "gres": "--gpus",
-    "job-name": "--name", "mem": "--memory", "mem-per-cpu": "--memory", "mem-per-gpu": "--memory", "nodes": "--pods",
+    "array": "--array", "chdir": "--workdir", "cpus-per-gpu": "", "cpus-per-task": "",
+    "dependency": "--after", "gpus": "--gpus", "gpus-per-node": "--gpus", "gpus-per-task": "", "gres": "--gpus",
+    "job-name": "--name", "mem": "--memory", "mem-per-cpu": "", "mem-per-gpu": "", "nodes": "--pods",
     "ntasks": "", "ntasks-per-node": "", "output": "--log-dir", "partition": "--queue", "time": "--time",
     "gpu-bind": "", "ntasks-per-gpu": "", "signal": "--signal", "constraint": "--gpu-type",
     "error": "--log-dir", "open-mode": "", "export": "--env", "exclude": "", "no-requeue": "",

@@ -167,3 +167,10 @@ def test_a_job_may_have_the_short_name_of_a_kind(run, server):
 
     assert run("suspend vj").output == "job/vj suspended\n"
     assert "no job matches a=b" in run("suspend vj -l a=b").stderr
+
+
+@pytest.mark.parametrize("verb", ["create", "set", "open", "close", "delete"])
+def test_a_name_that_is_checked_while_the_line_is_parsed_is_a_usage_error(verb):
+    done = CliRunner().invoke(main, ["queue", verb, "B d"])
+
+    assert (done.exit_code, "'B d'" in done.stderr) == (2, True)

@@ -194,6 +194,12 @@ def test_a_directive_on_the_command_line_overrides_the_script_s():
     assert "--directive --nodelist" in submitted("-N2", "--directive nodelist=a").refusal
 
 
+def test_a_script_is_told_the_cpus_that_override_its_own():
+    show = "printenv SLURM_CPUS_PER_TASK SLURM_CPUS_ON_NODE"
+
+    assert submitted("-n2 -c32", "--cpu 4", f"{show}; srun -n1 {show}").run() == ("2\n4\n2\n4\n", 0)
+
+
 def test_only_what_the_user_can_act_on_gets_a_warning_with_its_line():
     directives = "--exclusive -q high; --mail-type=ALL; -o %j.out; --gres=tmp:1; -D /home/me"
 

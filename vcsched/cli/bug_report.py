@@ -188,7 +188,7 @@ def _dump(login: Login, home: str) -> bytes:
 def _body(answer: tuple[int, bytes]) -> bytes:
     status, body = answer
     if status != 200:
-        raise click.ClickException(f"{body[:500].decode(errors='replace')} (status {status})")
+        raise Error(f"{body[:500].decode(errors='replace')} (status {status})")
     return body
 
 

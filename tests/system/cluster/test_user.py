@@ -40,12 +40,12 @@ def test_a_job_on_two_nodes_with_a_volume_is_followed_through_an_eviction(user, 
     evicted = name_of(running("train")[1])
     eviction = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": evicted}})
     kubectl("create", "--raw", f"/api/v1/namespaces/{JOBS}/pods/{evicted}/eviction", "-f", "-", given=eviction)
-    wait(lambda: out.read_text().count("[1] /data") == 2 or submit.poll())
+    wait(lambda: out.read_text().count("] /data") == 4 or submit.poll())
     for pod in running("train"):
         kubectl("exec", name_of(pod), "--", "touch", "/dev/shm/done", ok=False)
 
     assert submit.wait() == 0, out.read_text()
-    assert [out.read_text().count(each) for each in ("[0] /data", "] no newline\n", "train completed")] == [1, 2, 1]
+    assert [out.read_text().count(each) for each in ("[0] /data", "] no newline\n", "train completed")] == [2, 2, 1]
     assert user.run("logs train --rank 0").stdout == "[0] /data True hello hello\n[0] no newline\n"
     assert user.run("logs -f job/train --tail 0 --rank 0").returncode == 0
 

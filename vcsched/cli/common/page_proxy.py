@@ -21,7 +21,7 @@ _PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would le
 class PageProxy(ThreadingHTTPServer):
     """A local HTTP server that forwards the browser's requests for the web page to the scheduler.
 
-    - `send`: forwards one request, and may raise `click.ClickException`.
+    - `send`: forwards one request, and may raise `Error`.
     - `own`: the user's namespace.
 
     The constructor fetches the page once before listening, and raises `click.ClickException` if no scheduler answers.

@@ -23,7 +23,7 @@ from vcsched.client.submit.spec import JobSpec
 from vcsched.client.text.gpu_types import type_advice
 from vcsched.model.amounts.quantity import exact
 from vcsched.runner.plan import Slurm
-from vcsched.runner.slurm.notation import expanded
+from vcsched.runner.slurm.notation import expanded, repeated
 from vcsched.runner.slurm.times import seconds_in
 
 _GPU_DIRECTIVES = ("gpus", "gpus-per-node", "gpus-per-task", "gres")
@@ -84,8 +84,8 @@ class Translation:
     def view(self, spec: JobSpec) -> Slurm:
         """Return what the job looks like to its script. `spec` is the job with its defaults."""
         self.spec, job_id = spec, secrets.choice(range(10**7, 10**8))  # scripts compute ports and seeds from it
-        cpus = max(math.ceil(exact(spec.cpu or "1")), self._tasks())
-        if self._is_open("cpu") or self._value("cpus-per-task").isdecimal():
+        cpus = requested = max(math.ceil(exact(spec.cpu or "1")), self._tasks())
+        if self._value("cpus-per-task").isdecimal():  # with a smaller --cpu, its steps must still fit side by side
             cpus = max(cpus, self._tasks() * self._count("cpus-per-task"))
         self._warn_of_paths()
         return Slurm(
@@ -94,7 +94,7 @@ class Translation:
             tasks=self._counts.all_tasks(spec.pods),
             cpus=cpus,
             gpus=spec.gpus,
-            variables={name: str(value) for name, value in self._variables(job_id, cpus).items()},
+            variables={name: str(value) for name, value in self._variables(job_id, requested).items()},
             chdir=self._chdir(),
             output=self._value("output") * self._is_open("log_dir"),
             error=self._value("error") * self._is_open("log_dir"),
@@ -287,8 +287,8 @@ class Translation:
             if len(meant & types) == 1 and self.spec.gpu_type in ("", *meant):
                 self.spec = self.spec.stating(gpu_type=meant.pop())
                 return
-        known = f" ({', '.join(sorted(types))})" if (types := gpu_types("")[1]) else ""
-        advice = f"choose the nodes for {self._value('constraint')} with --gpu-type{known} or --selector"
+        known = f" (the types are {', '.join(sorted(types))})" if (types := gpu_types("")[1]) else ""
+        advice = f"choose the nodes for {self._value('constraint')} with --gpu-type or --selector{known}"
         raise self._found["constraint"].unsupported("constraint", advice)
 
     def _exported(self) -> dict[str, str]:
@@ -310,6 +310,8 @@ class Translation:
         values |= {name.upper().replace("-", "_"): n for name, n in stated.items() if n and name in self._found}
         if self._found.keys() & set(_TASK_DIRECTIVES) or counts.all_tasks(spec.pods) > spec.pods:
             values |= dict.fromkeys(("NTASKS", "NPROCS"), counts.all_tasks(spec.pods))
+        if self._value("cpus-per-task") and not self._is_open("cpu"):
+            values |= {"CPUS_ON_NODE": cpus, "JOB_CPUS_PER_NODE": repeated([cpus] * spec.pods)}
         values |= {"JOB_PARTITION": spec.queue} if spec.queue else {}
         values |= {"MEM_PER_NODE": math.ceil(exact(spec.memory) / 2**20)} if spec.memory else {}
         numbers = spec.array.numbers if spec.array else []

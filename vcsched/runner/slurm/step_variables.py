@@ -43,7 +43,8 @@ def tasks_of(
     tasks: dict[int, list[Task]] = {}
     for node, (rank, numbers, gpus) in enumerate(zip(grant.ranks, layout.tasks, grant.gpus, strict=True)):
         of_node = {"SLURMD_NODENAME": names[node], "SLURM_NODEID": str(node), "SLURM_GTIDS": _listed(numbers)}
-        of_node |= {"SLURM_CPUS_ON_NODE": str(layout.request.cpus[node]), "SLURM_GPUS_ON_NODE": str(len(gpus))}
+        cpus = min(layout.request.cpus[node], int(session.slurm.variables.get("CPUS_ON_NODE", session.slurm.cpus)))
+        of_node |= {"SLURM_CPUS_ON_NODE": str(cpus), "SLURM_GPUS_ON_NODE": str(len(gpus))}
         of_node |= {"SLURM_STEP_GPUS": _listed(gpus)} if gpus else {}
         of_node |= {"NODE_RANK": str(node)} if variables.get("NODE_RANK") == "0" else {}
         for local, (number, own) in enumerate(zip(numbers, gpus_of_tasks(options, gpus, len(numbers)), strict=True)):

@@ -267,3 +267,8 @@ def test_a_dry_run_of_a_script_fits_two_screens_and_shows_the_script_as_it_is():
     printed = Submitted("--volume d:/data --workdir /data t.sh").done.stdout
 
     assert (len(printed.splitlines()) <= 100, "  srun python train.py --out $OUT\n" in printed) == (True, True)
+
+
+@pytest.mark.parametrize(("value", "warns"), [("/x:$PATH", True), ("/x:${PATH}", True), ("/x:$PATHS", False)])
+def test_a_variable_that_seems_to_extend_the_image_s_gets_a_warning(value, warns):
+    assert ("Warning: $PATH" in Submitted(f"-e 'PATH={value}' true").done.stderr) == warns

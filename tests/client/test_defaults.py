@@ -93,6 +93,8 @@ def test_the_file_is_found_only_inside_the_repository(objects, monkeypatch, tmp_
         ("pods: 2", "pods can have no default"),
         ("force: true", "force can have no default"),
         ("image: [a, b]", "takes one value"),
+        ("volume: a:/a\nvolume: b:/b", "twice"),
+        ("volume: a:/a\nvolumes: [b:/b]", "twice"),
         ("image:", "needs a value"),
         ("env: {A: [1]}", "needs a value"),
         ("volume: data", "is not CLAIM:PATH"),

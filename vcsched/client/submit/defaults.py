@@ -2,6 +2,7 @@
 
 import posixpath
 import shlex
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from difflib import get_close_matches
@@ -39,7 +40,11 @@ def parsed(text: str, source: str) -> Defaults:
         stated = yaml.load(text, yaml.BaseLoader) or {}  # all values stay text, also 01:30:00 and no
         if not isinstance(stated, dict):
             raise ValueError("write one option on each line, such as `image: pytorch/pytorch`")
-        return Defaults(source, dict(_option(str(name), value) for name, value in stated.items()))
+        written = yaml.compose(text, yaml.BaseLoader)  # it has a repeated key twice
+        options = [_option(key.value, stated[key.value]) for key, _ in written.value] if stated and written else []
+        if twice := [name for name, count in Counter(name for name, _ in options).items() if count > 1]:
+            raise ValueError(f"{twice[0]} is there twice; write it once, with a list for several values")
+        return Defaults(source, dict(options))
     except (yaml.YAMLError, ValueError, RecursionError) as error:
         said = " ".join(str(error).replace('in "<unicode string>",', "in").split())
         raise InvalidError(printable(f"{source}: {said}")) from None
@@ -48,8 +53,10 @@ def parsed(text: str, source: str) -> Defaults:
 def _option(name: str, value: Any) -> tuple[str, list[str]]:
     name = name.removeprefix("--").replace("_", "-")
     if name not in NAMES and (name := name.removesuffix("s") if name[:-1] in NAMES else name) not in NAMES:
-        close = [] if name in OPTIONS else get_close_matches(name, NAMES, 1)
-        raise ValueError(f"{name} can have no default; " + (f"did you mean {close[0]}?" if close else "remove it"))
+        if name in OPTIONS:
+            raise ValueError(f"{name} can have no default; remove it")
+        close = get_close_matches(name, NAMES, 1)
+        raise ValueError(f"there is no option {name}; " + (f"did you mean {close[0]}?" if close else "remove it"))
     pairs = list(value.items()) if isinstance(value, dict) else []
     texts = [f"{key}={each}" for key, each in pairs] if pairs else value if isinstance(value, list) else [value]
     if not texts or not all(isinstance(each, str) for each in (*texts, *(each for _, each in pairs))) or "" in texts:

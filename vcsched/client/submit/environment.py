@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator
 from vcsched.client.submit.script import Script
 from vcsched.client.submit.shell_code import code_in
 from vcsched.kube.workloads.outline import Obj
+from vcsched.runner.plan import SCRIPT
 
 _OF_ANY_POD = re.compile(
     r"PATH|LD_LIBRARY_PATH|HOME|HOSTNAME|(OLD)?PWD|SHLVL|SHELL|IFS|_|RANDOM|E?UID|BASH\w*|JOB_COMPLETION_INDEX"
@@ -32,8 +33,11 @@ def _left_behind(script: Script, sent: Collection[str]) -> list[str]:
 def variable_warnings(script: Script | None, container: Obj) -> Iterator[str]:
     """Yield a warning that names the local environment variables that the script reads and the pod will lack.
 
-    The warning never shows their values.
+    The warning never shows their values. Another one names a variable that seems to extend that of the image.
     """
+    for each in container["env"]:
+        if re.search(rf"\$\{{?{re.escape(name := each['name'])}\b", each.get("value", "")) and name != SCRIPT:
+            yield f"${name} in the value of {name} is not replaced; to extend the image's value, do that in a script"
     if script and (names := _left_behind(script, [each["name"] for each in container["env"]])):
         unless = "the image or a --secret has them" if "envFrom" in container else "the image has them"
         yield (

@@ -112,7 +112,8 @@ class Translation:
             self._warn(f"{self._found['chdir'].place} is on no --volume; unless the image has it, give --workdir")
         path = posixpath.join(spec.workdir, folder, self._value("output"))
         if self._value("output") and spec.writable_volumes and self._is_open("log_dir") and not spec.is_on_volume(path):
-            self._warn(f"{self._found['output'].place} is on no --volume, so the file is lost; give --workdir")
+            option = "--log-dir" if self._value("output").startswith("/") else "--workdir"
+            self._warn(f"{self._found['output'].place} is on no --volume, so the file is lost; give {option}")
 
     def _warn(self, warning: str) -> None:
         say(f"Warning: {warning}")

@@ -46,7 +46,7 @@ def test_a_job_on_two_nodes_with_a_volume_is_followed_through_an_eviction(user, 
 
     assert submit.wait() == 0, out.read_text()
     assert [out.read_text().count(each) for each in ("[0] /data", "] no newline\n", "train completed")] == [2, 2, 1]
-    assert user.run("logs train --rank 0").stdout == "[0] /data True hello hello\n[0] no newline\n"
+    assert user.run("logs train --rank 0").stdout == "[0] /data True hello hello\n" * 2 + "[0] no newline\n"
     assert user.run("logs -f job/train --tail 0 --rank 0").returncode == 0
 
 

@@ -328,3 +328,14 @@ def test_on_a_volume_that_overwrites_no_file_the_fence_works_or_says_that_it_doe
             stopped(new)
 
     assert (end_of_old == KILLED, "cannot stop pod old" in first_line) == (creates, not creates)
+
+
+def test_a_successor_s_part_of_the_log_begins_after_the_old_pod_s_last_line(data, monkeypatch):
+    monkeypatch.setitem(SETTINGS, "fence.WAIT_S", 10**6)
+    job = Submitted(f"--name t --volume d:{data} --log-dir {data} ./saves.py {data}")
+
+    with running(job, "old") as (old, _), job.start(pod="new") as new:
+        assert (old.wait(), "has not recorded its end" in new.stdout.readline()) == (KILLED, True)
+        stopped(new)
+
+    assert re.findall(r"(\w+) starts at", (data / "t-0.log").read_text()) == ["old"]

@@ -47,11 +47,22 @@ class KeptOutput:
         )
         self.is_staged = not pod.plan.log_file
         self._file = opened(Path(pod.plan.log_file.replace("{rank}", str(pod.number)) or self._stage / self._name))
-        self.write(f"vcsched: {pod.value('POD')} starts at {time.strftime('%FT%TZ', now)}\n".encode())
+        self._held = f"vcsched: {pod.value('POD')} starts at {time.strftime('%FT%TZ', now)}\n".encode()
+        if self.is_staged:
+            self.begin()
+
+    def begin(self) -> None:
+        """Write what was held back. The file of --log-dir is also that of the replaced pod, which must end first."""
+        with self._lock:
+            if self._held:
+                write_all(self._file.fileno(), self._held)
+            self._held = b""
 
     def write(self, data: bytes) -> None:
         with self._lock:
-            if not self._file.closed:
+            if self._held:
+                self._held += data
+            elif not self._file.closed:
                 write_all(self._file.fileno(), data)
 
     def take_from(self, folder: Path) -> None:

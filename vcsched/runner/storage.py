@@ -37,18 +37,22 @@ class Storage:
         """Return when the pod may start its programs, or has been replaced. Raises `FailureError`."""
         await in_thread(self._choose)
         beside(self._await_use())
-        if self._fence is None:
-            return
-        if earlier := self._fence.predecessor:
+        if self._fence:
+            await self._take_over(self._fence)
+        if self._output.kept and not self.replaced.is_set():
+            await in_thread(self._output.kept.begin)
+
+    async def _take_over(self, own: Fence) -> None:
+        if earlier := own.predecessor:
             loop, wait = asyncio.get_running_loop(), f"this one waits {fence.WAIT_S:g} seconds"
             until = loop.time() + fence.WAIT_S
             self._output.say(f"pod {earlier} has not recorded its end; in case it still runs, {wait}")
             await asyncio.sleep(until - loop.time())
             if await self.is_replaced():
                 return
-            await in_thread(self._fence.record_end_of_predecessors)
+            await in_thread(own.record_end_of_predecessors)
         self._is_watching = True
-        beside(self._fence.watch()).add_done_callback(lambda _: self.replaced.set())
+        beside(own.watch()).add_done_callback(lambda _: self.replaced.set())
 
     async def is_replaced(self) -> bool:
         """Read the fence's record now, and kill all programs if another pod has replaced this one."""

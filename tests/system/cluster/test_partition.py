@@ -1,6 +1,7 @@
 """A node is cut off from the control plane, and its pods live on with their volume while their successors start."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -111,7 +112,8 @@ def test_a_pod_on_a_node_that_is_cut_off_never_writes_over_its_successor(user, w
         assert not get("jobs.batch", job)["status"].get("failed")
     assert (len(copies(tmp_path / "unfenced")), writes(tmp_path / "unfenced")[-1]["why"]) == (1, "SIGTERM")
 
-    parts = [part.splitlines() for part in (tmp_path / "logs/script-0.log").read_text().split("vcsched: ")[1:]]
+    log = re.sub(r"(?m)^vcsched: pod .*\n", "", (tmp_path / "logs/script-0.log").read_text())  # the fence's remarks
+    parts = [part.splitlines() for part in log.split("vcsched: ")[1:]]
     assert [(start.split()[0], {line.split()[0] for line in lines}) for start, *lines in parts] == [
         (name_of(pod), {copy}) for pod, copy in zip((old, new), copies(tmp_path / "script"), strict=True)
     ]

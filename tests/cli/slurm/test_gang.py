@@ -53,7 +53,7 @@ def test_sigterm_to_any_pod_lets_the_tasks_in_all_save_once(stopped):
 
         assert (code, log.count("saving"), "next step" in log) == (143, 2, False)
         assert [Path(f"../image/saved-{rank}").read_text() for rank in (0, 1)] == ["with its worker"] * 2
-        assert [pod.poll() for pod in pods[1:]] == [143 if 1 in stopped else None]
+        assert pods[1].wait() == 143 if 1 in stopped else pods[1].poll() is None
 
 
 def test_the_loss_of_a_pod_ends_the_script_without_a_success():

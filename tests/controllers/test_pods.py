@@ -95,6 +95,96 @@ def test_ray_workers_join_the_head():
     assert [port["containerPort"] for port in head["ports"]] == [6379, 8265, 10001]
 
 
+SEVERAL_WORKERS = pytest.mark.parametrize(
+    "flags", [["--worker=b,a"], ["--workers", " b, gone,,a,b"], ["--workers=b,a", "--worker=other"]]
+)
+IN_ORDER = [("master", 0), ("b", 0), ("a", 0), ("a", 1)]
+
+
+def with_workers(plugin, flags):
+    tasks = task("master"), task("a", 2), task("other"), task("b")
+    return read(*tasks, plugins={plugin: flags})
+
+
+@SEVERAL_WORKERS
+def test_pytorch_ranks_the_pods_of_several_worker_tasks_without_a_gap(flags):
+    one = with_workers("pytorch", [*flags, "--wait-master-enabled"])
+    pods = [build(one, *place) for place in IN_ORDER]
+
+    assert [(env(pod)["RANK"], env(pod)["WORLD_SIZE"]) for pod in pods] == [(rank, "4") for rank in "0123"]
+    assert ["initContainers" in pod["spec"] for pod in pods] == [False, True, True, True]
+    assert "RANK" not in env(build(one, "other"))
+
+
+@SEVERAL_WORKERS
+def test_hcclrank_ranks_the_pods_of_several_worker_tasks_without_a_gap(flags):
+    one = with_workers("hcclrank", flags)
+    pods = [build(one, *place) for place in [*IN_ORDER, ("other", 0)]]
+
+    assert [pod["metadata"]["annotations"].get("hccl/rankIndex") for pod in pods] == [*"0123", None]
+
+
+@SEVERAL_WORKERS
+def test_each_tensorflow_worker_finds_its_own_host_at_its_index(flags):
+    one = with_workers("tensorflow", [*flags, "--chief=master"])
+    configs = [json.loads(env(build(one, *place))["TF_CONFIG"]) for place in IN_ORDER]
+
+    own = [each["cluster"][each["task"]["type"]][each["task"]["index"]] for each in configs]
+    assert own == [f"j-{name}-{index}.j:2222" for name, index in IN_ORDER]
+    assert configs[0]["cluster"] == {"chief": own[:1], "worker": own[1:]}
+
+
+@SEVERAL_WORKERS
+def test_mpi_lists_the_hosts_of_several_worker_tasks(flags):
+    assert env(build(with_workers("mpi", flags), "master"))["MPI_HOST"] == "j-b-0.j,j-a-0.j,j-a-1.j"
+
+
+@SEVERAL_WORKERS
+def test_several_worker_tasks_join_the_ray_head(flags):
+    one = with_workers("ray", [*flags, "--head=master", "--workerContainer=main"])
+    commands = {name: str(build(one, name)["spec"]["containers"][0].get("command")) for name in one.tasks}
+
+    assert [name for name, command in commands.items() if "--address=j-master-0.j" in command] == ["a", "b"]
+
+
+def test_a_master_that_is_listed_as_a_worker_has_one_rank():
+    one = with_workers("pytorch", ["--workers=b,master,a"])
+
+    assert [env(build(one, *place))["RANK"] for place in IN_ORDER] == [*"0123"]
+    assert env(build(one, "master"))["WORLD_SIZE"] == "4"
+
+
+@pytest.mark.parametrize(
+    ("flags", "word"), [([], ""), (["--workers=a,gone"], "gone"), (["--world-size-calculation=cards"], "pods")]
+)
+def test_a_missing_worker_task_or_an_unknown_way_to_count_is_a_warning(flags, word):
+    one = with_workers("pytorch", flags)
+
+    assert validation.flaws(one) == []
+    assert [word in text for text in validation.warnings(one)] == [True] * bool(word)
+
+
+@pytest.mark.parametrize(
+    ("flags", "size"),
+    [
+        (["--workers=a,b"], "4"),
+        (["--workers=a,b", "--world-size-calculation=gpus"], "18"),
+        (["--workers=a,b", "--world-size-calculation=gpus", "--accelerator-resources=x.io/npu,amd.com/gpu"], "19"),
+        (["--world-size-calculation=gpus"], "1"),
+    ],
+)
+def test_the_world_size_counts_pods_or_their_accelerators(flags, size):
+    def having(side, amounts):
+        return {"containers": [{"name": "main", "image": "busybox", "resources": {side: amounts}}]}
+
+    large, small = having("limits", {"nvidia.com/gpu": 8}), having("requests", {"amd.com/gpu": "2", "x.io/npu": 1})
+    one = read(
+        task("master"), task("a", 2, large), task("b", 1, small), task("other", 1, large), plugins={"pytorch": flags}
+    )
+
+    assert env(build(one, "master"))["WORLD_SIZE"] == size
+
+
 def test_svc_counts_a_task_with_a_hostname_as_one_host():
     one = read(task("a-b", 2, pod_spec(hostname="h")), plugins={"svc": ["--disable-network-policy"]})
     _, hosts = plugins_of(one)[0].companions()

@@ -49,7 +49,7 @@ def flaws(job: Job, disabled_plugins: Collection[str] = ()) -> list[str]:
 
 def warnings(job: Job) -> list[str]:
     """Return warnings about settings of a valid job that are probably mistakes."""
-    found = [f"spec.plugins.{plugin.name}: {text}" for plugin in plugins_of(job) for text in plugin.flags.ignored]
+    found = [f"spec.plugins.{plugin.name}: {text}" for plugin in plugins_of(job) for text in plugin.warnings()]
     found += _unheard("spec.policies", job.spec.policies, job.spec.tasks)
     for position, task in enumerate(job.spec.tasks):
         found += _unheard(f"spec.tasks[{position}].policies", task.policies, [task])

@@ -34,11 +34,13 @@ class Companion:
 class Flags:
     """The arguments of a plugin, in Go's syntax: `--name=value`, `--name value`, or `--name` for true.
 
-    `ignored` describes the arguments that could not be used. It gives flag names but no values, because a value may be
-    a secret key.
+    `choices` has the valid values of the flags that take only some texts. `ignored` describes the arguments that could
+    not be used. It gives flag names but no values, because a value may be a secret key.
     """
 
-    def __init__(self, defaults: Mapping[str, Value], arguments: Iterable[str]) -> None:
+    def __init__(
+        self, defaults: Mapping[str, Value], choices: Mapping[str, tuple[str, ...]], arguments: Iterable[str]
+    ) -> None:
         self.ignored: list[str] = []
         self._values = dict(defaults)
         words = iter(arguments)
@@ -56,13 +58,17 @@ class Flags:
                 value = parse_int(text, 32) if isinstance(default, int) else text
                 if isinstance(value, int) and name.lower().endswith("port") and not 0 < value < 2**16:
                     value = None
-            if value is None:
+            if value is None or (name in choices and value not in choices[name]):
                 self.ignored.append(f"flag {name!r} has an invalid value; the default {default} is used")
             else:
                 self._values[name] = value
 
     def text(self, name: str) -> str:
         return str(self._values[name])
+
+    def names(self, name: str) -> list[str]:
+        """Return the distinct items of a flag's comma-separated list, in their order."""
+        return list(dict.fromkeys(filter(None, map(str.strip, self.text(name).split(",")))))
 
     def number(self, name: str) -> int:
         return int(self._values[name])
@@ -76,14 +82,19 @@ class Plugin:
 
     name: ClassVar[str]
     defaults: ClassVar[Mapping[str, Value]] = {}
+    choices: ClassVar[Mapping[str, tuple[str, ...]]] = {}
 
     def __init__(self, job: Job) -> None:
         self.job = job
-        self.flags = Flags(self.defaults, job.spec.plugins[self.name])
+        self.flags = Flags(self.defaults, self.choices, job.spec.plugins[self.name])
 
     def flaw(self) -> str:
         """Return why the job cannot run with this plugin, or ""."""
         return ""
+
+    def warnings(self) -> list[str]:
+        """Return what is probably wrong with the plugin's flags, although the job can run."""
+        return self.flags.ignored
 
     def companions(self) -> list[Companion]:
         """Return the objects, such as a Service or a Secret, that must exist before the vcjob's pods are created."""
@@ -104,10 +115,6 @@ class Plugin:
     def role(self, flag: str) -> Task | None:
         """Return the task that a flag such as `master` names."""
         return self.job.tasks.get(self.flags.text(flag))
-
-    def replicas(self, flag: str) -> int:
-        task = self.role(flag)
-        return task.replicas if task else 0
 
     def missing_role(self, flag: str) -> str:
         name = self.flags.text(flag)

@@ -20,22 +20,20 @@ _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 def assignment(job_key: str, policies: tuple[SubGroupPolicy, ...], labels: Mapping[str, str]) -> tuple[str, str, int]:
     """Return the sub-group of a pod with these labels, as (policy name, sub-job key, match index).
 
-    The match index is the pod's value for the policy's first `matchLabelKeys` entry, or 0 if that is not a number. For
-    a pod that matches no policy, return the default sub-job: ("", `job_key`, 0).
+    The match index is the pod's value for the policy's first `matchLabelKeys` entry, or 0 if there is no such number.
+    For a pod that matches no policy, return the default sub-job: ("", `job_key`, 0).
     """
     for policy in policies:
         values = _match(policy, labels)
         if values is not None:
-            return policy.name, f"{job_key}/{policy.name}-{_joined(values)}", _index(values[0])
+            return policy.name, f"{job_key}/{policy.name}-{_joined(values)}", _index(values[0]) if values else 0
     return "", job_key, 0
 
 
 def _match(policy: SubGroupPolicy, labels: Mapping[str, str]) -> tuple[str, ...] | None:
-    """Return the pod's values for the policy's `matchLabelKeys`, or None if the pod does not match the policy. A policy
-    without keys never matches.
+    """Return the pod's values for the policy's `matchLabelKeys`, or None if the pod does not match the policy. Without
+    keys the result is empty, so all selected pods form one sub-group.
     """
-    if not policy.match_label_keys:
-        return None
     if policy.label_selector is not None and not _rule(policy.label_selector).matches(labels):
         return None
     values = tuple(labels.get(key, "") for key in policy.match_label_keys)

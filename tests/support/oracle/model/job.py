@@ -111,15 +111,11 @@ class Job(_Counted):
         for policy in self.policies:
             keys = policy.get("matchLabelKeys") or []
             selector = policy.get("labelSelector")
-            if (
-                keys
-                and all(task.labels.get(key) for key in keys)
-                and (selector is None or selects(selector, task.labels))
-            ):
+            if all(task.labels.get(key) for key in keys) and (selector is None or selects(selector, task.labels)):
                 values = [task.labels[key] for key in keys]
                 group = self.group_key(policy)
                 size = policy.get("subGroupSize", 1)
-                sub_job = SubJob(f"{group}-{'-'.join(values)}", group, size, integer(values[0]) or 0)
+                sub_job = SubJob(f"{group}-{'-'.join(values)}", group, size, (integer(values[0]) or 0) if values else 0)
                 break
         task.sub_job = self.sub_jobs.setdefault(sub_job.uid, sub_job)
         task.sub_job.tasks.append(task)

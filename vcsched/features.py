@@ -18,6 +18,7 @@ from vcsched.policies.job_tracking import JobTracking
 from vcsched.policies.lingering_pods import LingeringPods
 from vcsched.policies.node_health.stranded import StrandedPods
 from vcsched.policies.node_health.tracker import NodeHealth
+from vcsched.policies.protected_subtrees import ProtectedSubtrees
 from vcsched.policies.protection_limit import DefaultProtectionLimit
 from vcsched.policies.queue_access import QueueAccess
 from vcsched.policies.requeues import Requeues
@@ -55,6 +56,7 @@ POLICIES: Final[list[type[Policy]]] = [
     TimeLimits,
     ClassQuotas,
     DefaultProtectionLimit,
+    ProtectedSubtrees,
     EvictionTerms,
     Edits,
     JobTracking,

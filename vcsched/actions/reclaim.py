@@ -51,7 +51,7 @@ class Reclaim:
 
     def __init__(self) -> None:
         self._preemptors = Preemptors()
-        self._index: OverShare | None = None
+        self._indexes = _Indexes()
         self._idle = IdleRuns()
         self._search: VictimSearch | None = None
 
@@ -61,11 +61,9 @@ class Reclaim:
     def run(self, ssn: Session, action: str, *, whole_gangs: bool) -> None:
         """Reclaim, with the arguments and name of `action`. With `whole_gangs`, choose a gang's victims all at once."""
         search = self._search = self._search or (VictimSearch() if whole_gangs else reclaim_search(ssn))
-        if self._index is None or self._index.epoch != ssn.cluster_state.epoch:
-            self._index = OverShare(ssn)
-        self._index.begin(ssn)
+        self._indexes.begin(ssn)
         voters = ssn.unified_evictable if whole_gangs else ssn.reclaimable
-        rules = BetweenQueues(ssn, action, voters, self._index)
+        rules = BetweenQueues(ssn, action, voters, self._indexes)
         search.begin(rules)
 
         if search.skips_jobs:
@@ -91,6 +89,36 @@ class Reclaim:
         self._idle.end(ssn)
 
 
+class _Indexes:
+    """The victim indexes of one action, by the `Queue.protectors` of the queues that they serve.
+
+    Most clusters need only the index for no protectors. Another is made when a job first asks for it. All
+    are dropped when the rows of the nodes change, and one when no queue has its protectors any more.
+    """
+
+    def __init__(self) -> None:
+        self._all: dict[tuple[Queue, ...], OverShare] = {}
+        self._version = -1
+
+    def begin(self, ssn: Session) -> None:
+        """Start a run of the action."""
+        state = ssn.cluster_state
+        if self._version != state.global_version:
+            self._version, in_use = state.global_version, {(), *[queue.protectors for queue in ssn.queues.values()]}
+            self._all = {key: index for key, index in self._all.items() if key in in_use and index.epoch == state.epoch}
+        for index in self._all.values():
+            index.begin(ssn)
+
+    def of(self, ssn: Session, queue: Queue | None) -> OverShare:
+        """Return the index for the jobs of a queue. For None, return that of the queues without protectors."""
+        key = () if queue is None else queue.protectors
+        index = self._all.get(key)
+        if index is None:
+            index = self._all[key] = OverShare(ssn, key)
+            index.begin(ssn)
+        return index
+
+
 class BetweenQueues(VictimRules):
     """The victim rules of reclaim: victims are running pods of other queues that exceed their share.
 
@@ -100,9 +128,9 @@ class BetweenQueues(VictimRules):
     prefers_one_victim: ClassVar[bool] = True
     holds_free_resources: ClassVar[bool] = True
 
-    def __init__(self, ssn: Session, action: str, voters: Victims, index: OverShare) -> None:
+    def __init__(self, ssn: Session, action: str, voters: Victims, indexes: _Indexes) -> None:
         super().__init__(ssn, action, voters)
-        self._index = index
+        self._indexes = indexes
         self._limit_victims: dict[Hashable, LimitVictims] = {}
         self._own_types: OwnTypes | None = None
         self._avoids_cycles = ssn.eviction_policy.reclaim_spares
@@ -142,7 +170,8 @@ class BetweenQueues(VictimRules):
         """Return a value that changes when `entitled` may answer differently about a queue that has not changed."""
         traits = [self.ssn.reclaimable.traits(entry) for entry in self.ssn.reclaimable.registered]
         depends_on_others = any(each.spares is not None and each.takes_back is None for each in traits)
-        return self._index, self._index.version(), self.ssn.uid if depends_on_others else ""
+        index = self._indexes.of(self.ssn, None)
+        return index, index.version(), self.ssn.uid if depends_on_others else ""
 
     @override
     def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
@@ -181,14 +210,16 @@ class BetweenQueues(VictimRules):
 
     @override
     def index(self, ask: Ask) -> tuple[OverShare, int]:
-        self._index.refresh_for(ask.queue)
+        index = self._indexes.of(self.ssn, ask.queue)
+        index.refresh_for(ask.queue)
         if may_have_pool(ask.task):
-            self._index.add_crowded(ask)
-        return self._index, self._index.kinds_for(ask)
+            index.add_crowded(ask)
+        return index, index.kinds_for(ask)
 
     @override
     def context(self, ask: Ask) -> PreemptionContext:
-        wanted = partial(self._wants, ask, self._avoids_cycles and self._index.would_exceed_share(ask))
+        index = self._indexes.of(self.ssn, ask.queue)
+        wanted = partial(self._wants, ask, self._avoids_cycles and index.would_exceed_share(ask))
         return PreemptionContext(self.ssn, ask, self.action, wanted, self.voters, between_queues=True)
 
     def _wants(self, ask: Ask, exceeds_share: bool, victim: Task) -> bool:

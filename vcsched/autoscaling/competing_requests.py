@@ -66,8 +66,8 @@ def preemptors_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[J
     found: list[Job] = []
     if ssn.configuration.preempts:
         found += [job for job in rivals if job.queue is gang.queue and job.priority > gang.priority]
-    if rivals and _is_reclaimable(ssn, gang, states):
-        found += [job for job in rivals if job.queue is not gang.queue and not borrows(ssn, job)]
+    if rivals and (home := gang.queue) is not None and _is_reclaimable(ssn, gang, states):
+        found += [job for job in rivals if home.is_reclaimable_by(job.queue) and not borrows(ssn, job)]
     return found
 
 

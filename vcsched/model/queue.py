@@ -14,7 +14,12 @@ ROOT = "root"
 
 class Queue:
     """A queue with its jobs. `row` is its row in the queue table, `obj` the API object, `jobs` the jobs attached to it
-    by key."""
+    by key.
+
+    A *protector* is a parent other than the root that has `reclaimable: false`. No queue outside its subtree reclaims
+    from that subtree. `protected_by` is the nearest protector above this queue. `protectors` has all whose subtree
+    includes this queue, nearest first. `find_protectors` sets both.
+    """
 
     __slots__ = (
         "_state",
@@ -30,6 +35,8 @@ class Queue:
         "name",
         "obj",
         "priority",
+        "protected_by",
+        "protectors",
         "reclaimable",
         "row",
         "status_sent",
@@ -50,6 +57,8 @@ class Queue:
         self.default_protection_limit_s = float("inf")  # that of the configuration
         self.departures = 0  # counts jobs that have left it
         self.status_sent: dict[str, str] | None = None  # `allocated` of the last write, while that is on its way
+        self.protected_by: Queue | None = None
+        self.protectors: tuple[Queue, ...] = ()
         self.replace(obj)
 
     def replace(self, obj: QueueObject) -> None:
@@ -68,6 +77,14 @@ class Queue:
     def is_open(self) -> bool:
         """Return whether the queue admits jobs. One without `status.state` does, but none with an unreadable limit."""
         return self._state in (OPEN, "") and not self.unreadable
+
+    def is_reclaimable_by(self, other: Queue | None) -> bool:
+        """Return whether `reclaimable` of this queue and of its ancestors lets another queue reclaim from it."""
+        return other is not None and other is not self and self.is_reclaimable_within(other.protectors)
+
+    def is_reclaimable_within(self, protectors: tuple[Queue, ...]) -> bool:
+        """Return whether other queues that have these `protectors` may reclaim from this queue."""
+        return self.reclaimable and (self.protected_by is None or self.protected_by in protectors)
 
     @override
     def __repr__(self) -> str:
@@ -94,6 +111,16 @@ def with_named_parents(queue: Queue | None, queues: Mapping[str, Queue]) -> list
     included only if a `spec.parent` names it.
     """
     return lineage(queue, queues, "")
+
+
+def find_protectors(queues: Mapping[str, Queue]) -> None:
+    """Set `protected_by` and `protectors` of each queue. `spec.parent` counts with or without a hierarchy."""
+    parents = {queue.obj.spec.parent for queue in queues.values()} - {ROOT}
+    closed = {queue for queue in queues.values() if not queue.reclaimable and queue.name in parents}
+    for queue in queues.values():
+        line = lineage(queue, queues) if closed else []
+        queue.protectors = tuple([each for each in line if each in closed])
+        queue.protected_by = next((each for each in queue.protectors if each is not queue), None)
 
 
 class Queues:

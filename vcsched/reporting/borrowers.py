@@ -97,16 +97,19 @@ class Borrowers:
         owing = self._owing(queue, name, amount)
         if not owing:
             return self._protected.on_nodes(queue, {}, kinds) if owing is not None and self._reclaims else []
-        named = [f"{human(name, owing[other])} by queue {_title(other)}" for other in list(owing)[:NAMED]]
+        named = [f"{human(name, owing[other])} by queue {_title(other, queue)}" for other in list(owing)[:NAMED]]
         more = f", more by {counted(len(owing) - NAMED, 'other queue')}" if len(owing) > NAMED else ""
         borrowed = messages.BORROWED(queue=queue.name, units=units(name), borrowers=", ".join(named) + more)
         if not self._reclaims:
             return [borrowed, messages.RECLAIM_OFF()]
         return [
             borrowed,
-            *(self._protected.notes(owing, name, amount) or self._protected.on_nodes(queue, owing, kinds)),
+            *(self._protected.notes(queue, owing, name, amount) or self._protected.on_nodes(queue, owing, kinds)),
         ]
 
 
-def _title(queue: Queue) -> str:
-    return queue.name if queue.reclaimable else f"{queue.name} (not reclaimable)"
+def _title(queue: Queue, owner: Queue) -> str:
+    if queue.is_reclaimable_within(owner.protectors):
+        return queue.name
+    parent = queue.protected_by if queue.reclaimable else None
+    return f"{queue.name} (not reclaimable)" if parent is None else f"{queue.name} ({parent.name} is not reclaimable)"

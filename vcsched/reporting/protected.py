@@ -41,15 +41,16 @@ class ProtectedBorrowers:
         self._on_node: dict[int, dict[Queue, tuple[list[Task], list[Task]]]] = {}
         self._covered: dict[Job, dict[Task, str]] = {}
 
-    def notes(self, owing: dict[Queue, float], name: str, amount: float) -> list[Why]:
+    def notes(self, home: Queue, owing: dict[Queue, float], name: str, amount: float) -> list[Why]:
         """Return a note that names an eviction protection, if too few pods are unprotected to reclaim `amount` of the
         resource `name`.
 
-        `owing` has the borrowed amount of each borrowing queue. The list is empty if enough can be reclaimed.
+        `home` is the queue that would reclaim, and `owing` has the borrowed amount of each borrowing queue. The list is
+        empty if enough can be reclaimed.
         """
         notes: list[Why] = []
         for queue, borrowed in owing.items():
-            if queue.reclaimable:
+            if queue.is_reclaimable_within(home.protectors):
                 key = queue, name, min(borrowed, amount)
                 if key not in self._known:
                     self._known[key] = self._unprotected(*key)
@@ -108,7 +109,7 @@ class ProtectedBorrowers:
         return [
             (task, queue, self._covering(task))
             for queue, (tasks, protected) in self._on_node[row].items()
-            if queue is not home
+            if queue.is_reclaimable_by(home)
             for task in (tasks if queue in owing else protected)
         ]
 

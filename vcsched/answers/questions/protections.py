@@ -92,6 +92,8 @@ def _protection(scheduler: Scheduler, job: Job, other: Job, victim: Task) -> str
     if other.queue is not None and other.queue is not job.queue:
         if not other.queue.reclaimable:
             return f"queue {other.queue_name} is not reclaimable"
+        if (parent := other.queue.protected_by) is not None and not other.queue.is_reclaimable_by(job.queue):
+            return f"queue {other.queue_name} is below queue {parent.name}, which is not reclaimable"
         if victim.is_sheltered:
             return f"that job is a notebook, and the share of queue {other.queue_name} covers it"
         if (reclaim_pause := ledger.reclaim_pause(other, job.queue_name)) is not None and reclaim_pause.lasts(steady):

@@ -49,7 +49,7 @@ def _victims(ssn: Session, tasks: list[Task], together: Task) -> Iterator[list[T
             yield ssn.preemptable(tasks[0], pods)
     if ssn.configuration.reclaims and ssn.preemptive(job.queue, tasks):
         for limit in ssn.reclaimable.limits(job.queue, together):
-            others = [queue for queue in limit.queues if queue is not job.queue and queue.reclaimable]
+            others = [queue for queue in limit.queues if queue.is_reclaimable_by(job.queue)]
             for pods in _evictable(job, [other for queue in others for other in queue.jobs.values()]):
                 yield ssn.reclaimable(tasks[0], pods)
 

@@ -326,7 +326,7 @@ class Capacity(Plugin):
         if not self._is_entitled(queue, wanted):
             return False
         least = request_of({column: self._amounts.least[column] for column in wanted})
-        others = [other for other in self._ssn.queues.values() if other is not queue and other.reclaimable]
+        others = [other for other in self._ssn.queues.values() if other.is_reclaimable_by(queue)]
         return any(other.jobs and self._reclaim.could_spare(other, least) for other in others)
 
     def _is_entitled(self, queue: Queue, wanted: dict[int, float]) -> bool:

@@ -296,7 +296,7 @@ class Proportion(Plugin):
             requested[:, row] = shared
             requested = self._usable.within_groups(requested)
             due, _ = divide(self._tolerance, shared, alive, active, weights, requested, *limits)
-            rows = [other.row for other in self._ssn.queues.values() if other is not queue and other.reclaimable]
+            rows = [other.row for other in self._ssn.queues.values() if other.is_reclaimable_by(queue)]
             is_over = table.charged[:, rows] - due[:, rows] >= self._tolerance[:, None]
             self._with_demand[row] = due, [bool(each.any()) for each in is_over]
         return self._with_demand[row]

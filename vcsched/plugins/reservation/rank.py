@@ -72,6 +72,21 @@ class Rank(NamedTuple):
     order: dict[Job, int]  # as `Ranking.order` returns it
     since: float = -inf  # replaces `created` between queues; later if the job was passed
     key: str = ""  # of the job, if it was passed
+    protected_by: int = -1  # the row of `Queue.protected_by`; only jobs of that subtree could evict it
+    protectors: tuple[int, ...] = ()  # the rows of `Queue.protectors`
+
+
+def protector_rows(queue: Queue | None) -> tuple[int, ...]:
+    """Return the rows of the parents with `reclaimable: false` whose subtree includes a queue."""
+    return tuple([each.row for each in queue.protectors]) if queue is not None and queue.protectors else ()
+
+
+def yields_to(rank: Rank, protectors: tuple[int, ...]) -> bool:
+    """Return whether a job of a higher entitlement could evict a job of this rank.
+
+    `protectors` is the result of `protector_rows` for the queue of the former.
+    """
+    return rank.is_reclaimable and (rank.protected_by < 0 or rank.protected_by in protectors)
 
 
 def against_pods(rank: Rank) -> int:
@@ -89,12 +104,12 @@ def weighs_entitlements(rank: Rank) -> bool:
 
 
 def must_be_displaced(rank: Rank) -> bool:
-    """Return whether a reservation is for a job beyond its queue's own share, which reclaim could not evict.
+    """Return whether a reservation is for a job beyond its queue's own share, which some queues could not evict.
 
     The pods of a job within its own share may not simply start on such nodes. That job must displace the reservation
     with one of its own.
     """
-    return rank.entitlement < OWNED and not rank.is_reclaimable
+    return rank.entitlement < OWNED and not yields_to(rank, ())
 
 
 def outranks(one: Rank, kept: ActiveReservation) -> bool:
@@ -109,7 +124,7 @@ def outranks(one: Rank, kept: ActiveReservation) -> bool:
             return False
         if one.is_firm and other.is_firm:
             return one.since < other.since and (may_displace or (other.since > other.created and not other.is_owed))
-        if one.entitlement > other.entitlement and (one.is_owed or other.is_reclaimable):
+        if one.entitlement > other.entitlement and (one.is_owed or yields_to(other, one.protectors)):
             return True
     if one.priority != other.priority:
         return one.priority > other.priority
@@ -251,6 +266,8 @@ class Ranking:
             self.order(job, in_queue),
             max(job.created, self.passed.get(job.key, -inf)),
             job.key if job.key in self.passed else "",
+            -1 if job.queue is None or job.queue.protected_by is None else job.queue.protected_by.row,
+            protector_rows(job.queue),
         )
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:

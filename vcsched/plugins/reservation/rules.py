@@ -21,7 +21,7 @@ from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals
 from vcsched.plugins.reservation.kept import PURPOSE, missing_in
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
 from vcsched.plugins.reservation.plan import SOONEST_S
-from vcsched.plugins.reservation.rank import FIRM, OWNED
+from vcsched.plugins.reservation.rank import FIRM, OWNED, protector_rows
 from vcsched.plugins.reservation.table import ANY_OTHER, ReservationQuery, respects
 from vcsched.queues.demand import ask_with, total_of
 from vcsched.search.summary import EPSILON
@@ -143,8 +143,9 @@ class Rules:
         if demand is None or not demand.queue.jobs:
             return ReservationQuery(priority, end, made, may_be_guest, nominated=nominated)
         queue = demand.queue.row if self._table.in_queue(demand.queue) else ANY_OTHER
+        entitlement, protectors = self._entitlement(demand, end), protector_rows(demand.queue)
         return ReservationQuery(
-            priority, end, made, may_be_guest, queue, self._entitlement(demand, end), demand.reclaims, nominated
+            priority, end, made, may_be_guest, queue, entitlement, demand.reclaims, nominated, protectors
         )
 
     def _entitlement(self, demand: Demand, end: float) -> int:

@@ -16,7 +16,7 @@ from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
 from vcsched.model.waiting.words import as_holder
 from vcsched.plugins.reservation.kept import increased, missing_in
 from vcsched.plugins.reservation.placements import ANY_POD, may_conflict
-from vcsched.plugins.reservation.rank import OWNED, Rank, against_pods, weighs_entitlements
+from vcsched.plugins.reservation.rank import OWNED, Rank, against_pods, weighs_entitlements, yields_to
 from vcsched.queues.limits import counts_against
 from vcsched.search.summary import EPSILON
 
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from vcsched.queues.limits import Capability
     from vcsched.search.openings import Openings
 
-PRIORITY, AT, NUMBER, LENDS, QUEUE, ENTITLEMENT, RECLAIMABLE, EARLIEST, SPARE = range(9)
+PRIORITY, AT, NUMBER, LENDS, QUEUE, ENTITLEMENT, RECLAIMABLE, EARLIEST, PROTECTED_BY, SPARE = range(10)
 """Indexes into a node's column of the table. From `SPARE` on there is one entry for each resource. All entries are
 infinity for a node that is not reserved."""
 
@@ -51,6 +51,7 @@ class ReservationQuery(NamedTuple):
     entitlement: int = OWNED  # reservations of other queues with a higher one apply whatever their priority is
     reclaims: bool = False  # those with a lower one do not apply if they are reclaimable
     nominated: int = -1  # the row of the node that was freed for it, on which no reservation applies
+    protectors: tuple[int, ...] = ()  # the rows of `Queue.protectors`: the protected subtrees in which it may reclaim
 
 
 class Beside(NamedTuple):
@@ -170,7 +171,7 @@ class ReservationTable:
         terms = [rank.priority, kept.plan.at, kept.number, kept.lends, queue, against_pods(rank), rank.is_reclaimable]
         for row, spare in zip(kept.rows, kept.spare, strict=True):
             self._at_row[row] = kept, spare
-            self._terms[:, row] = [*terms, kept.earliest, *spare]
+            self._terms[:, row] = [*terms, kept.earliest, rank.protected_by, *spare]
 
     def _clear(self, kept: ActiveReservation) -> None:
         """Clear the entries of a reservation's nodes, except in rows that another reservation has taken over.
@@ -334,7 +335,11 @@ class ReservationTable:
             if asker.entitlement < OWNED and asker.end < inf:
                 due = np.where(is_foreign, terms[EARLIEST, rows], due)
             if asker.reclaims:
-                is_ahead &= ~(is_foreign & (entitlement < asker.entitlement) & (terms[RECLAIMABLE, rows] == 1))
+                is_exposed = terms[PROTECTED_BY, rows] < 0
+                for protector in asker.protectors:
+                    is_exposed |= terms[PROTECTED_BY, rows] == protector
+                is_exposed &= terms[RECLAIMABLE, rows] == 1
+                is_ahead &= ~(is_foreign & (entitlement < asker.entitlement) & is_exposed)
         if asker.nominated >= 0:
             is_ahead &= np.arange(terms.shape[1])[rows] != asker.nominated
         return is_ahead & (due < asker.end)
@@ -429,6 +434,6 @@ def respects(asker: ReservationQuery, kept: ActiveReservation) -> bool:
     if is_foreign:
         if against_pods(rank) > asker.entitlement:
             return True
-        if rank.entitlement < asker.entitlement and asker.reclaims and rank.is_reclaimable:
+        if rank.entitlement < asker.entitlement and asker.reclaims and yields_to(rank, asker.protectors):
             return False
     return rank.priority > asker.priority or (rank.priority == asker.priority and kept.number < asker.made)

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from tests.support.oracle.model.job import Job
+from tests.support.oracle.model.queue import may_lose_to
 from tests.support.oracle.model.resources import Resources, total_of
 from tests.support.oracle.model.task import READY, Task
 from tests.support.oracle.session import Session
@@ -59,8 +60,7 @@ def candidates(session: Session, context: EvictionContext, names: list[str]) -> 
                 same_queue = job.queue == context.job.queue
                 good = task.status in ("Bound", "Running") and same_queue and job.priority < context.job.priority
             else:
-                other_queue = job.queue != context.job.queue
-                good = task.status == "Running" and other_queue and session.queues[job.queue].reclaimable
+                good = task.status == "Running" and may_lose_to(session.queues, job.queue, context.job.queue)
             if good:
                 found.setdefault(job.key, []).append(task)
     return found

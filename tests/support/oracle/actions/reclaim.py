@@ -2,7 +2,7 @@
 
 from tests.support.oracle.heap import Heap
 from tests.support.oracle.model.job import Job
-from tests.support.oracle.model.queue import Queue
+from tests.support.oracle.model.queue import Queue, may_lose_to
 from tests.support.oracle.model.resources import fits
 from tests.support.oracle.model.task import Task
 from tests.support.oracle.search import ErrorCache, by_shard, cache_enabled, feasible, for_eviction, not_unresolvable
@@ -78,6 +78,6 @@ def reclaim_task(session: Session, job: Job, task: Task, parent: Statement) -> b
 
 def is_reclaimable(session: Session, job: Job, other: Task) -> bool:
     other_job = session.jobs.get(other.job_key)
-    if other_job is None or other_job.queue == job.queue or not session.queues[other_job.queue].reclaimable:
+    if other_job is None or not may_lose_to(session.queues, other_job.queue, job.queue):
         return False
     return other.status == "Running" and other.preemptable

@@ -26,3 +26,18 @@ class Queue:
     @property
     def is_open(self) -> bool:
         return bool(self.state == "Open")
+
+
+def may_lose_to(queues: dict[str, Queue], victim: str, reclaimer: str) -> bool:
+    """Whether one queue may reclaim from another: the victim and its ancestors that the two do not share allow it."""
+    if victim == reclaimer or not queues[victim].reclaimable:
+        return False
+    return all(queues[name].reclaimable for name in _upwards(queues, victim) - _upwards(queues, reclaimer))
+
+
+def _upwards(queues: dict[str, Queue], name: str) -> set[str]:
+    found = set()
+    while name in queues and name != "root" and name not in found:
+        found.add(name)
+        name = queues[name].parent
+    return found

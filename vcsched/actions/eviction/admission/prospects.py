@@ -120,7 +120,7 @@ class EvictionProspects:
         """Return whether a job might fit the nodes if all possible victims were gone.
 
         - If `below` is a priority, the victims are the jobs of `queue` with a lower priority.
-        - If `below` is None, the victims are the jobs of the other reclaimable queues.
+        - If `below` is None, the victims are the jobs of the queues from which `queue` may reclaim.
         """
         if not job.pending:
             return True
@@ -138,7 +138,7 @@ class EvictionProspects:
     def _best_case(self, queue: Queue, below: int | None) -> BestCase:
         if (queue, below) not in self._best_cases:
             if below is None:
-                others = [other for other in self._ssn.queues.values() if other.reclaimable and other is not queue]
+                others = [other for other in self._ssn.queues.values() if other.is_reclaimable_by(queue)]
                 losers = [each for other in others for each in other.jobs.values()]
             else:
                 losers = lower_jobs(self._ssn, queue, below)
@@ -180,7 +180,7 @@ class EvictionProspects:
         for request in requests - self._over_share.keys():
             queues = [other for other in ssn.queues.values() if other.reclaimable and other.jobs]
             self._over_share[request] = [other for other in queues if all(rule.could(other, request) for rule in rules)]
-        if all(other is queue for request in requests for other in self._over_share[request]):
+        if not any(other.is_reclaimable_by(queue) for request in requests for other in self._over_share[request]):
             return False
         if queue not in self._admitted_tasks:
             admitted = [other for other in queue.jobs.values() if expects_resources(ssn, other)]

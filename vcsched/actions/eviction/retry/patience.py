@@ -128,7 +128,8 @@ def _takes(ssn: Session, owner: Job, plan: Statement) -> bool:
     new = placed[0].task
     if task is None or new.job is None or (home := new.job.queue) is None or home is owner.queue:
         return False
-    if min_runtime_s(new, ssn.queues) or not (new.preemptable and home.reclaimable and share_lets_go(ssn, task, new)):
+    is_exposed = new.preemptable and home.is_reclaimable_by(owner.queue)
+    if min_runtime_s(new, ssn.queues) or not (is_exposed and share_lets_go(ssn, task, new)):
         return False
     rows = ssn.search.openable(ssn.search.ask(task))
     on_node = {op.node: [each.task for each in placed if each.node is op.node] for op in placed if op.node.row in rows}

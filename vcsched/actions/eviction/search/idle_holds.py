@@ -50,7 +50,7 @@ class IdleHolds:
         rows = set(ssn.search.openable(ssn.search.ask(reclaimer)).tolist())
         for holder, ops in reversed(list(self._holds.items())):
             usable = [op.task for op in ops if op.node.row in rows]
-            if not usable or holder is job:
+            if not usable or holder is job or _is_out_of_reach(holder, job):
                 continue
             is_crashing = holder.has_crashed and holder.freed_until > ssn.steady and ssn.expects_pods(holder)
             if is_crashing or (holder.queue is not job.queue and share_lets_go(ssn, reclaimer, usable[0])):
@@ -89,6 +89,11 @@ def _is_idle(job: Job, ops: list[Op]) -> bool:
     """
     running = readiness.holding(job.counts) + readiness.waiting(job.counts) - len(ops)
     return job.queue is not None and job.queue.reclaimable and not 0 < running < job.min_available
+
+
+def _is_out_of_reach(holder: Job, job: Job) -> bool:
+    home = holder.queue
+    return home is not None and home is not job.queue and not home.is_reclaimable_by(job.queue)
 
 
 def _may_lose(task: Task) -> bool:

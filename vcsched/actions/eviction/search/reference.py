@@ -344,8 +344,9 @@ class _ExhaustedNodes:
     It serves `reclaimNodeOrder: rotating`, and lasts for one run of the action.
 
     The key is the task's request, or its shape and priority if a plugin's vote caused the failure. If the task's own
-    queue has pods on the node, the key includes that queue. The value is the version that each node had when the search
-    failed. A node gets a new version, and is tried again, in two cases:
+    queue has pods on the node, the key includes that queue. It always includes `Queue.protectors`. The value is the
+    version that each node had when the search failed. A node gets a new version, and is tried again, in two
+    cases:
 
     - A job that has a pod on the node changes.
     - A queue that has pods on the node gains resources, so that one of these pods may now be reclaimable.
@@ -421,4 +422,5 @@ class _ExhaustedNodes:
 
 
 def _keys(ask: Ask, queue: Queue | None) -> tuple[Hashable, Hashable]:
-    return (ask.request, queue), (ask.shape, ask.task.priority, queue)
+    protectors = () if ask.queue is None else ask.queue.protectors
+    return (ask.request, queue, protectors), (ask.shape, ask.task.priority, queue, protectors)

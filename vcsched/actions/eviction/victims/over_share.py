@@ -34,7 +34,10 @@ _Verdict = tuple[int, float]  # the kind, and the highest priority of a job that
 
 
 class OverShare(VictimIndex):
-    """The victim index of `reclaim`. One index covers all queues and serves all reclaiming jobs.
+    """The victim index of `reclaim`. One index covers all queues.
+
+    It serves the reclaiming jobs of all queues with the same `protectors` (see `Queue`), because the same subtrees are
+    closed to them.
 
     Whether a pod can be reclaimed, and as which kind of victim, is cached by queue and request until the queue's usage
     changes.
@@ -45,9 +48,10 @@ class OverShare(VictimIndex):
       with pods of the queue.
     """
 
-    def __init__(self, ssn: Session) -> None:
+    def __init__(self, ssn: Session, protectors: tuple[Queue, ...] = ()) -> None:
         super().__init__(ssn, kinds=KEPT)
         self.epoch = ssn.cluster_state.epoch
+        self._protectors = protectors
         self._jobs = VictimJobChanges()
         self._queues: Cursor[Queue] = Cursor()
         self._current: dict[Queue, dict[Request, _Verdict]] = {}
@@ -111,7 +115,7 @@ class OverShare(VictimIndex):
         self._asked.add(key)
         for rule in self._rules:
             for queue, rows in rule.crowded(ask.task) if rule.crowded is not None else ():
-                if not queue.reclaimable:
+                if not queue.is_reclaimable_within(self._protectors):
                     continue
                 self._still_crowded.add(queue)
                 if new := rows - self._crowded.setdefault(queue, set()):
@@ -208,7 +212,9 @@ class OverShare(VictimIndex):
         return verdict
 
     def _kind(self, queue: Queue, request: Request) -> int:
-        if not queue.reclaimable or not all(rule.could(queue, request) for rule in self._rules):
+        if not queue.is_reclaimable_within(self._protectors) or not all(
+            rule.could(queue, request) for rule in self._rules
+        ):
             return KEPT
         if not any(each.lacks(queue, request) for each in self._predictors):
             return SURPLUS

@@ -98,7 +98,7 @@ def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:
     job = victim.job
     if victim.status != RUNNING or not is_reclaimable(victim) or job is None or job.queue is None:
         return False
-    if job.queue is ask.queue or not job.queue.reclaimable:
+    if not job.queue.is_reclaimable_by(ask.queue):
         return False
     assert ask.queue is not None
     return not ssn.eviction_policy.reclaim_spares or not has_won_from(ssn, job, ask.queue)

@@ -132,6 +132,9 @@ class OwnTypes:
         task = next((pod for pod in pods if pod.request.types is not None and column in pod.request.types.scope), None)
         if queue is None or task is None or task.never_preempts or ssn.usable.is_unmet(queue, task):
             return False
+        home = None if borrower.job is None else borrower.job.queue
+        if home is None or not home.is_reclaimable_by(queue):
+            return False
         return ssn.preemptive(queue, pods) and is_claimed_back(ssn, borrower, task)
 
 

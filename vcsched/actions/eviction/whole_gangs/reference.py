@@ -151,7 +151,7 @@ class ReferenceGangSearch:
         if other is job or other.queue is None or not may_go:
             return False
         if self._reclaims:
-            return task.status == RUNNING and other.queue is not job.queue and other.queue.reclaimable
+            return task.status == RUNNING and other.queue.is_reclaimable_by(job.queue)
         return task.status in EVICTABLE and other.queue is job.queue and other.priority < job.priority
 
     def _compare(self, job: Job, need: FloatArray, a: _Bundle, b: _Bundle) -> int:

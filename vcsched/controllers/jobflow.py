@@ -24,6 +24,7 @@ from vcsched.controllers.objects import (
     namespace_of,
     owned_meta,
     owner_key,
+    uid_of,
     without_empty,
 )
 from vcsched.controllers.pods import FAILED, PENDING, RUNNING, Pods
@@ -200,7 +201,8 @@ class JobFlowController:
                 self._cluster.record(kinds.JOB_FLOW, flow, Note("StepAborted", text))
         steps = startable(flow, status)
         # The jobs may be missing because they were deleted with the flow.
-        if steps and (live := await self._cluster.get(kinds.JOB_FLOW, key)) and not is_deleting(live):
+        live = await self._cluster.get(kinds.JOB_FLOW, key) if steps else None
+        if live is not None and uid_of(live) == uid_of(flow) and not is_deleting(live):
             errors = [error for step in steps if (error := await self._start(flow, step))]
             if errors:
                 raise errors[0]

@@ -7,7 +7,7 @@ import pytest
 
 from tests.controllers.job_steps import NOW, act, pod, read, step, triggers
 from tests.support.controller_objects import INVALID_JOBS, PARTS, job, on, pod_spec, task
-from vcsched.controllers.job import lifecycle, manifests, policies, validation
+from vcsched.controllers.job import disruptions, lifecycle, manifests, policies, validation
 from vcsched.controllers.job.spec import with_defaults
 from vcsched.controllers.objects import Note
 
@@ -102,6 +102,18 @@ def test_a_timeout_counts_from_the_pod_and_passes_to_its_replacement_until_that_
     assert evicted.due_s == 961
     assert triggers(one, pod(0, "Pending", **inherited)) == [("AbortJob", "", 961), ("RestartPod", "pod/w/0", 1202)]
     assert triggers(one, pod(0, "Running", **inherited)) == []
+
+
+@pytest.mark.parametrize("event", ["PodEvicted", "PodFailed"])
+@pytest.mark.parametrize("action", ["RestartJob", "RestartTask", "RestartPod"])
+@pytest.mark.parametrize(("disrupted_s", "is_free"), [(900, True), (0, False)])
+def test_a_timeout_that_a_disrupted_pod_passed_on_uses_no_retry(event, action, disrupted_s, is_free):
+    one = read(job(policies=[on(event, action, timeout="1m")]))
+    replacement = pod(phase="Pending", created_s=905, replaces=f"{event},0,900")
+
+    [trigger] = policies.triggers(one, [replacement], "Running", NOW, {})
+
+    assert disruptions.excuses(disrupted_s, trigger) == is_free
 
 
 def test_a_timeout_without_a_timestamp_counts_from_when_it_was_noticed():

@@ -41,7 +41,7 @@ def excuses(disrupted_s: float, trigger: policies.Trigger) -> bool:
         return pod.is_blameless
     if pod is None or not trigger.target:
         return bool(disrupted_s)
-    is_inherited = trigger.cause.event == policies.POD_EVICTED and not pod.departed_s
+    is_inherited = trigger.cause.annotation == pod.replaces  # the event is that of the pod which this one replaces
     return bool(disrupted_s) and (pod.created_s <= disrupted_s or is_inherited)
 
 

@@ -16,6 +16,8 @@ custom:
   # The admission policies. Default: as controller_enable. Before Kubernetes 1.36, the controllers' webhook replaces the one for
   # interrupted pods (docs/reference/job-commands.md#interrupted-pods).
   admission_enable: ~
+  # The policies and the webhook refuse changes to the capability, deserved and guarantee of the queue root.
+  admission_root_queue_protection_enable: true
   # The webhook's checks and defaults, for what policies cannot do (docs/concepts/controllers.md#admission).
   webhook_enable: false
   # Helm makes the webhook's certificate; under Argo CD, which would make a new one with each sync, let cert-manager do it.

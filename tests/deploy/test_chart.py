@@ -435,6 +435,20 @@ def test_admission_checks_allowed_namespaces_only_if_the_scheduler_does(switches
     assert ("ValidatingAdmissionPolicyBinding/vcsched-allowed-namespaces" in objects) == is_checked
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("is_protected", [True, False])
+def test_the_protection_of_root_is_lifted_in_the_policy_and_the_webhook_alike(is_protected):
+    name = "ValidatingAdmissionPolicy/vcsched-queues"
+    objects = chart(custom={"admission_root_queue_protection_enable": is_protected, "webhook_enable": True})
+
+    kept = objects[name]["spec"]["validations"]
+    lifted = [each for each in chart()[name]["spec"]["validations"] if each not in kept]
+    assert ["root queue" in each["message"] for each in lifted] == [True] * (not is_protected)
+    args = [each for each in container(objects[THE_CONTROLLERS])["args"] if not each.startswith("--tls-")]
+    flags = controllers.make_context("controllers", args).params
+    assert flags["enable_root_queue_protection"] == is_protected
+
+
 def test_derived_gangs_can_be_turned_off():
     args = container(chart(custom={"scheduler_gangs_from": []})[SCHEDULER])["args"]
 

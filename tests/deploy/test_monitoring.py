@@ -83,6 +83,12 @@ def dashboard_queries():
                 yield re.sub(r"\$\w+", lambda name: variables[name[0]], target["expr"])
 
 
+def test_every_panel_shows_exactly_the_selected_queues():
+    for panel in json.loads((CHART / "dashboards/vcsched-queues.json").read_text())["panels"]:
+        assert all('=~"$queue"' in target["expr"] for target in panel["targets"]), panel["title"]
+        assert "hideFrom" not in json.dumps(panel), panel["title"]
+
+
 @pytest.mark.slow
 def test_every_alert_has_a_runbook_entry(rules):
     alerts = rules["groups"][0]["rules"]

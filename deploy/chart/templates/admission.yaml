@@ -5,6 +5,7 @@
 {{- $conf := include "vcsched.schedulerConf" . | fromYaml }}
 {{- $switches := $conf.compatibility | default dict }}
 {{- $ignoresLists := dig "ignoresAllowedNamespaces" false $switches }}
+{{- $opensRoot := eq (toString .Values.custom.admission_root_queue_protection_enable) "false" }}
 {{- $files := (.Files.Get "files/admission/kustomization.yaml" | fromYaml).resources }}
 {{- $files = without $files "teams" "users" }}{{/* these have templates of their own */}}
 {{- range $file := $files }}
@@ -14,6 +15,13 @@
 {{- range splitList "\n---\n" $text }}
 {{- $object := fromYaml . }}
 {{- if not (and $ignoresLists (eq $object.metadata.name "vcsched-allowed-namespaces")) }}
+{{- if and $opensRoot $object.spec.validations (eq $object.metadata.name "vcsched-queues") }}
+{{- $kept := list }}
+{{- range $object.spec.validations }}
+{{- if not (hasPrefix "object.metadata.name != 'root'" .expression) }}{{ $kept = append $kept . }}{{ end }}
+{{- end }}
+{{- $_ := set $object.spec "validations" $kept }}
+{{- end }}
 {{- $_ := set $object "metadata" (dict "name" (print $.Release.Name (trimPrefix "vcsched" $object.metadata.name)) "labels" $labels) }}
 {{- with $object.spec.policyName }}
 {{- $_ := set $object.spec "policyName" (print $.Release.Name (trimPrefix "vcsched" .)) }}

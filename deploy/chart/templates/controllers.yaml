@@ -44,6 +44,8 @@ data:
             - --tls-private-key-file=/tls/tls.key
             {{- if not $custom.webhook_enable }}
             - --webhook-checks=false
+            {{- else if eq (toString $custom.admission_root_queue_protection_enable) "false" }}
+            - --enable-root-queue-protection=false
             {{- end }}
             {{- end }}
             {{- with $custom.logging_format }}

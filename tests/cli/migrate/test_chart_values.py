@@ -63,6 +63,29 @@ def test_the_chart_installs_what_migrate_keeps_of_volcano_s_values(values, tmp_p
     assert "not carried over: basic.image_tag_version, custom.metrics_enable" in answer["said"]
 
 
+@pytest.mark.slow
+def test_the_protection_of_root_and_namespace_queues_are_carried_over_and_probes_are_reported(tmp_path):
+    custom = {
+        "admission_root_queue_protection_enable": False,
+        "namespace_queue_enable": True,
+        "scheduler_liveness_probe": {"initialDelaySeconds": 0},
+        "admission_readiness_probe": None,
+    }
+    given = yaml.safe_dump({"basic": {"healthz_port": 11300}, "custom": custom})
+
+    answer = migrated("-f", "-", "--out", tmp_path, given=given)
+
+    rendered = str(chart("--set=custom.webhook_enable=true", **yaml.safe_load((tmp_path / "values.yaml").read_text())))
+    assert "--enable-root-queue-protection=false" in rendered
+    assert "NamespaceQueue=true" in rendered
+    plugins = yaml.safe_load(answer["configuration"])["tiers"][1]["plugins"]
+    assert ({"name": "capacity", "enableHierarchy": True} in plugins, {"name": "proportion"} in plugins) == (
+        True,
+        False,
+    )
+    assert "not carried over: basic.healthz_port, custom.scheduler_liveness_probe" in answer["said"]
+
+
 def test_the_chart_has_every_value_that_is_carried_over():
     values = yaml.safe_load((Path(__file__).parents[3] / "deploy/chart/values.yaml").read_text())
 

@@ -54,10 +54,10 @@ def translate(sources: Sequence[Source]) -> Migration:
     migration = Migration()
     migration.queues = [_copy(queue) for queue in of_kind(sources, GROUP, "Queue") if queue.name != "root"]
     migration.note_unknown(sources, GROUP, ("Queue", "NamespaceQueue", "PodGroup"))
-    _take_configuration(sources, migration)
-    volcano_conf.add_switches(of_kind(sources, GROUP, "Queue"), migration)
     for source in filter(volcano_chart.is_values, sources):
         volcano_chart.carry_over(source, migration)
+    _take_configuration(sources, migration)
+    volcano_conf.add_switches(of_kind(sources, GROUP, "Queue"), migration)
     for source in of_kind(sources, "apps", "Deployment"):
         if source.at("metadata", "labels", "app") == "volcano-scheduler":
             _note_flags(source, migration)
@@ -86,7 +86,8 @@ def _take_configuration(sources: Sequence[Source], migration: Migration) -> None
     found = _configurations(sources)
     if not found:
         migration.note("scheduler.conf", "is not in the input, so the default of Volcano's chart is written")
-        migration.configuration = volcano_conf.DEFAULT
+        has_namespace_queues = migration.values.get("namespace_queue_enable")
+        migration.configuration = volcano_conf.FOR_NAMESPACE_QUEUES if has_namespace_queues else volcano_conf.DEFAULT
         return
     (source, migration.configuration), *others = found
     for other, _ in others:

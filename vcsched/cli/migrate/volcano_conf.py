@@ -28,6 +28,12 @@ tiers:
 """
 """The configuration that Volcano's chart installs (spec 08 §8.4)."""
 
+FOR_NAMESPACE_QUEUES = DEFAULT.replace(
+    "  - name: predicates\n  - name: proportion\n",
+    "  - name: capacity\n    enableHierarchy: true\n  - name: predicates\n",
+)
+"""The configuration that it installs with `custom.namespace_queue_enable`."""
+
 _PARTS_OF_DEVICES = (keys.DEVICE_CLASS_PREFIX, keys.VGPU_MEMORY, keys.VGPU_CORES, keys.ASCEND_PREFIX)
 
 

@@ -193,6 +193,6 @@ def test_every_name_of_the_specification_is_an_argument() -> None:
 
     assert plugin.args.unasked() == ("bogus.weight",)
     assert plugin.args.asked() == tuple(
-        sorted(f"{name}.weight" for name in {*ONLY, "mostrequested"} | {"bogus"} - {"bogus"})
+        sorted(["balancedresource.resources", *[f"{name}.weight" for name in {*ONLY, "mostrequested"}]])
     )
     assert HOSTNAME not in plugin.args

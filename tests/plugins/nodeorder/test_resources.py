@@ -1,13 +1,16 @@
 """LeastAllocated, MostAllocated and BalancedAllocation (spec 06 §3.3-3.4, §10.2)."""
 
 import math
+import statistics
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.plugins.nodeorder.scoring import ask_for, cluster_state_of, on_arrays
-from vcsched.plugins.nodeorder.balanced import Balanced, asks_something
+from tests.plugins.nodeorder.scoring import ask_for, cluster_state_of, on_arrays, on_floats
+from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import conf, entry, warnings_in
+from vcsched.plugins.nodeorder.balanced import Balanced
 from vcsched.plugins.nodeorder.resources import LeastAllocated, MostAllocated
 
 GI = 2.0**30
@@ -99,4 +102,47 @@ def test_gpus_count_only_for_pods_that_ask_for_them_and_where_there_are_some() -
     ("asked", "expected"), [({}, False), ({"pods": 1.0}, False), ({"memory": 1.0}, True), ({GPU: 1.0}, True)]
 )
 def test_a_pod_that_asks_for_nothing_that_is_balanced_is_not_scored(asked: dict[str, float], expected: bool) -> None:
-    assert asks_something(ask_for(asked)) == expected
+    assert Balanced(1).applies(ask_for(asked)) == expected
+
+
+@pytest.mark.parametrize("profile", ["default", "reference"])
+@pytest.mark.parametrize(
+    ("resources", "chosen"),
+    [
+        ("", "memory"),
+        ("cpu, example.com/fpga", "fpga"),
+        ("cpu example.com/fpga,cpu,", "fpga"),
+        (["cpu", "example.com/fpga"], "fpga"),
+        ("cpu, ephemeral-storage", "storage"),
+        ("cpu, memory, example.com/other, pods", "memory"),
+    ],
+)
+def test_an_argument_chooses_the_resources_to_balance(resources, chosen, profile, caplog) -> None:
+    """Half of one resource of each node is in use, so a pod that takes half the CPUs evens out that one."""
+    arguments = {"leastrequested.weight": 0, "balancedresource.resources": resources}
+    world = SessionWorld(conf([entry("nodeorder", arguments)], compatibility={"profile": profile}))
+    kinds = {"memory": "memory", "fpga": "example.com/fpga", "storage": "ephemeral-storage"}
+    for name, resource in kinds.items():
+        world.node(name, cpu=8)["status"]["allocatable"] |= dict.fromkeys(kinds.values(), "100")
+        world.running(name, on=name, requests={resource: 50})
+    world.gang("job", cpu=4, requests={"example.com/fpga": 1})
+
+    world.session()
+
+    assert (world.binds(), warnings_in(caplog)) == ({"default/job-0": chosen}, [])
+
+
+@settings(max_examples=30)
+@given(st.lists(st.tuples(st.integers(0, 8), st.integers(0, 8), st.integers(1, 3)), min_size=1, max_size=5))
+def test_the_balance_of_any_resources_is_the_standard_deviation_of_those_that_the_node_has(parts) -> None:
+    sizes, used, asked = ({f"example.com/{at}": float(part[n]) for at, part in enumerate(parts)} for n in range(3))
+    cluster_state, score = cluster_state_of([{"view_alloc": sizes, "view_used": used}]), Balanced(1, sizes).score
+    before, after = (
+        statistics.pstdev([min(1, (used[name] + more * asked[name]) / n) for name, n in sizes.items() if n] or [0])
+        for more in (0, 1)
+    )
+
+    found = on_floats(cluster_state, score, ask_for(asked))
+
+    assert found == on_arrays(cluster_state, score, ask_for(asked)).tolist()
+    assert found == pytest.approx([75 + 50 * (before - after)], abs=1.5)

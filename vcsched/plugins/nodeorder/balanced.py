@@ -4,9 +4,10 @@ A node's balance goes from 0 to 100. As in Kubernetes 1.36, the score is 75 plus
 changes that balance.
 """
 
+from collections.abc import Collection
 from typing import TYPE_CHECKING, Any
 
-from vcsched.kube.keys import CPU, MEMORY, NVIDIA_GPU
+from vcsched.kube.keys import CPU, EPHEMERAL_STORAGE, MEMORY, NVIDIA_GPU, PODS
 
 if TYPE_CHECKING:
     from vcsched.columns.maths import Maths
@@ -14,20 +15,32 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
 
 MAX_SCORE = 100.0
+_ALWAYS = (CPU, MEMORY, EPHEMERAL_STORAGE)
 
 
 class Balanced:
-    def __init__(self, weight: int) -> None:
+    """The score that prefers nodes on which the pod evens out the use of `resources`, or else of cpu, memory and GPUs.
+
+    As in Kubernetes, cpu, memory and ephemeral storage count for every pod, any other resource only for a pod that
+    requests it, and the number of pods never.
+    """
+
+    def __init__(self, weight: int, resources: Collection[str] = ()) -> None:
         self.weight = weight
+        self._resources = sorted(set(resources or (CPU, MEMORY, NVIDIA_GPU)) - {PODS})
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
-        ssn.batch_node_order.add(plugin, vector=self.score, reads="room", applies=asks_something)
+        ssn.batch_node_order.add(plugin, vector=self.score, reads="room", applies=self.applies)
+
+    def applies(self, ask: Ask) -> bool:
+        """Return whether the pod requests any of the balanced resources."""
+        request = ask.request
+        return any(request.get(name) for name in self._resources)
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         """Score each node by how much the pod improves the balance of its resources: 0 to 100, times the weight."""
-        maths = nodes.maths
-        names = (CPU, MEMORY, NVIDIA_GPU) if ask.request.get(NVIDIA_GPU) else (CPU, MEMORY)
-        parts = [_filled(ask, nodes, name) for name in names]
+        maths, request = nodes.maths, ask.request
+        parts = [_filled(ask, nodes, name) for name in self._resources if name in _ALWAYS or request.get(name)]
         has = [has for _, _, has in parts]
         before = balance(maths, [before for before, _, _ in parts], has)
         after = balance(maths, [after for _, after, _ in parts], has)
@@ -35,34 +48,28 @@ class Balanced:
         return (MAX_SCORE / 2 + maths.trunc(gain / 2.0)) * self.weight
 
 
-def asks_something(ask: Ask) -> bool:
-    """Return whether the pod requests any of the balanced resources: cpu, memory or GPUs."""
-    request = ask.request
-    return any(request.get(name) for name in (CPU, MEMORY, NVIDIA_GPU))
-
-
 def balance(maths: Maths, filled: list[Any], has: list[Any]) -> Any:
     """Return how evenly a node is filled, from 0 to 100: 100 minus the standard deviation of its used percentages.
 
-    `filled` has the used fractions of cpu, memory and, if the pod requests them, GPUs. `has` says for each of these
-    whether the node has the resource at all. A resource that the node lacks does not count.
+    `filled` has the used fraction of each resource, and `has` says whether the node has that resource at all. A
+    resource that the node lacks does not count. The deviation of two fractions is half their difference. It is computed
+    that way, because a square root would round differently from Kubernetes.
     """
-    cpu, memory = filled[:2]
-    has_cpu, has_memory = has[:2]
-    both = maths.both(has_cpu, has_memory)
-    of_two = maths.where(both, abs((cpu - memory) / 2.0), 0.0)
     if len(filled) == 2:
-        return _score(maths, of_two)
-    gpu, has_gpu = filled[2], has[2]
-    mean = (cpu + memory + gpu) / 3.0
-    off_cpu, off_memory, off_gpu = cpu - mean, memory - mean, gpu - mean
-    of_three = maths.sqrt((off_cpu * off_cpu + off_memory * off_memory + off_gpu * off_gpu) / 3.0)
-    with_gpu = maths.where(
-        both,
-        of_three,
-        maths.where(has_cpu, abs((cpu - gpu) / 2.0), maths.where(has_memory, abs((memory - gpu) / 2.0), 0.0)),
-    )
-    return _score(maths, maths.where(has_gpu, with_gpu, of_two))
+        return _score(maths, maths.where(maths.both(has[0], has[1]), abs((filled[0] - filled[1]) / 2.0), 0.0))
+    count: Any = 0.0
+    total: Any = 0.0
+    difference: Any = 0.0
+    for fraction, is_there in zip(filled, has, strict=True):
+        count, total = count + is_there, total + fraction
+        difference = maths.where(is_there, fraction - difference, difference)
+    divisor = maths.maximum(count, 1.0)
+    mean = total / divisor
+    squares: Any = 0.0
+    for fraction, is_there in zip(filled, has, strict=True):
+        off = fraction - mean
+        squares = squares + off * off * is_there
+    return _score(maths, maths.where(count == 2.0, abs(difference / 2.0), maths.sqrt(squares / divisor)))
 
 
 def _filled(ask: Ask, nodes: Nodes, name: str) -> tuple[Any, Any, Any]:

@@ -46,7 +46,11 @@ class NodeOrder(Plugin):
             (scorer, args.int(f"{key}.weight", default, about=f"Weight of {what}; 0 turns it off."))
             for key, default, scorer, what in _SCORERS
         ]
-        self._scorers = [scorer(weight) for scorer, weight in weights if weight]
+        about = "The resources whose use is evened out. If empty: cpu, memory and nvidia.com/gpu."
+        balanced = " ".join(args.names("balancedresource.resources", about=about)).split()
+        self._scorers = [
+            Balanced(weight, balanced) if scorer is Balanced else scorer(weight) for scorer, weight in weights if weight
+        ]
 
     @override
     def open(self, ssn: Session) -> None:

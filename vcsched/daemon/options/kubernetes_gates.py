@@ -9,7 +9,7 @@ from types import MappingProxyType
 
 _ON_FROM: Mapping[int, str] = {
     0: """
-        AllowServiceExternalIPs StatefulSetSemanticRevisionComparison
+        AllowServiceExternalIPs KubeProxyIPVS StatefulSetSemanticRevisionComparison
     """,
     12: """
         RotateKubeletServerCertificate

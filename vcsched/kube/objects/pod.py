@@ -5,6 +5,7 @@
 from datetime import datetime
 
 import msgspec
+from msgspec.structs import force_setattr
 
 from vcsched.kube.objects.affinity import Affinity, Toleration, TopologySpreadConstraint
 from vcsched.kube.objects.base import Object, Quantities, Wire, part
@@ -40,13 +41,24 @@ class RestartRule(Wire, frozen=True, kw_only=True):
     action: str = ""
 
 
+class VolumeMount(Wire, frozen=True, kw_only=True):
+    bind_mount_options: tuple[str, ...] = ()
+
+
 class Container(Wire, frozen=True, kw_only=True):
+    """A container. `volume_mounts` is None unless a mount has options, which saves memory for nearly every pod."""
+
     name: str = ""
     image: str = ""
     restart_policy: str = ""
     restart_policy_rules: tuple[RestartRule, ...] = ()
     ports: tuple[ContainerPort, ...] = ()
     resources: Resources = part(Resources)
+    volume_mounts: tuple[VolumeMount, ...] | None = None
+
+    def __post_init__(self) -> None:
+        if self.volume_mounts is not None and not any(mount.bind_mount_options for mount in self.volume_mounts):
+            force_setattr(self, "volume_mounts", None)
 
 
 class SchedulingGate(Wire, frozen=True, kw_only=True):

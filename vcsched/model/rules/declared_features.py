@@ -1,7 +1,7 @@
 """Finds the features that a node must list in `status.declaredFeatures` to run a pod.
 
-These are the features that kube-scheduler 1.38 infers from the spec of a new pod (spec 06 §11 no. 28), without the
-alpha features that came after 1.36.
+These are the features that kube-scheduler 1.38 infers from the spec of a new pod, without the alpha features that came
+after 1.37.
 """
 
 from typing import TYPE_CHECKING
@@ -12,6 +12,7 @@ if TYPE_CHECKING:
 RESTART_ALL = "RestartAllContainersOnContainerExits"
 HOST_NETWORK_IN_USER_NAMESPACE = "UserNamespacesHostNetworkSupport"
 POST_QUANTUM_CERTIFICATE = "PodCertificateMLDSA"
+BIND_MOUNT_OPTIONS = "VolumeBindMountOptions"
 OPTIONAL_NODE_OPERATIONS = "DRAOptionalNodeOperations"
 """The feature that a node must declare for a device with `skipNodeOperations`. No pod spec requires it."""
 
@@ -22,9 +23,11 @@ def required_features(spec: PodSpec) -> tuple[str, ...]:
     if spec.volumes and _has_post_quantum_certificate(spec):
         found += (POST_QUANTUM_CERTIFICATE,)
     for container in spec.containers + spec.init_containers:
+        if container.volume_mounts and BIND_MOUNT_OPTIONS not in found:
+            found += (BIND_MOUNT_OPTIONS,)
         for rule in container.restart_policy_rules:
-            if rule.action == "RestartAllContainers":
-                return (*found, RESTART_ALL)
+            if rule.action == "RestartAllContainers" and RESTART_ALL not in found:
+                found += (RESTART_ALL,)
     return found
 
 

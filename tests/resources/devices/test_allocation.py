@@ -103,6 +103,47 @@ def test_partitions_of_a_device_share_its_counters(world):
     assert [world.given(name) for name in "abc"] == [["n-0/gpu-1"], ["n-0/gpu-2"], []]
 
 
+def partitions_in_groups(world, *groups):
+    """A card with counters for all its partitions. A partition is in the groups that the letters of its text name."""
+    (pool,) = world.gpu_nodes(1, len(groups))
+    for device, own in zip(pool["spec"]["devices"], groups, strict=True):
+        use = {"counterSet": "card", "counters": {"memory": {"value": "1Gi"}}, "compatibilityGroups": list(own)}
+        device["consumesCounters"] = [use]
+    counters = world.devices("n-0", 0, pool="counters")
+    counters["spec"]["sharedCounters"] = [{"name": "card", "counters": {"memory": {"value": "80Gi"}}}]
+    counters["spec"]["pool"] = pool["spec"]["pool"] = {"name": "n-0", "generation": 1, "resourceSliceCount": 2}
+
+
+@pytest.mark.parametrize(
+    ("groups", "given"),
+    [(["a", "b", "", "a"], [0, 3]), (["", "a", ""], [0, 2]), (["ab", "bc", "ca", "b"], [0, 1, 3])],
+)
+def test_the_partitions_in_use_have_a_compatibility_group_in_common(world, groups, given):
+    partitions_in_groups(world, *groups)
+    world.claim_template("one")
+    world.gang("g", pods=len(groups), min_member=1, devices={"gpu": "one"})
+    world.run(2)
+
+    devices = [device for index in range(len(groups)) for device in world.given(f"g-{index}")]
+    assert sorted(devices) == [f"n-0/gpu-{index}" for index in given]
+
+
+def test_a_claim_finds_the_group_with_enough_partitions_and_another_group_waits_for_its_end(world):
+    partitions_in_groups(world, "a", "b", "b")
+    world.claim_template("two", count=2)
+    world.claim_template("one")
+    world.pod("first", devices={"gpu": "two"})
+    world.run()
+    world.pod("second", devices={"gpu": "one"})
+    world.run()
+    assert (world.given("first"), world.given("second")) == (["n-0/gpu-1", "n-0/gpu-2"], [])
+
+    world.end("first")
+    world.run()
+
+    assert world.given("second") == ["n-0/gpu-0"]
+
+
 def test_consumable_capacity_is_rounded_by_the_policy_and_summed(world):
     policy = {"default": "1Gi", "validRange": {"min": "1Gi", "step": "2Gi"}}
     fields = {"allowMultipleAllocations": True, "capacity": {"memory": {"value": "10Gi", "requestPolicy": policy}}}

@@ -52,6 +52,7 @@ class CounterSet(Wire, frozen=True, kw_only=True):
 class CounterConsumption(Wire, frozen=True, kw_only=True):
     counter_set: str = ""
     counters: dict[str, DeviceCounter] = {}
+    compatibility_groups: tuple[str, ...] = ()
 
 
 class DeviceTaint(Wire, frozen=True, kw_only=True):

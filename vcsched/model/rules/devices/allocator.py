@@ -371,7 +371,7 @@ class _Search:
         return True
 
     def _fits(self, claim: int, option: Option, device: Device) -> bool:
-        """Return whether a free device's capacity, its pool's counters and the claim's constraints allow it."""
+        """Return whether a free device's capacity and groups, its pool's counters and the constraints allow it."""
         is_shared = device.obj.allow_multiple_allocations
         if (is_shared or option.capacity) and not self._has_capacity(device, device.share_for(option.capacity)):
             return False
@@ -379,10 +379,18 @@ class _Search:
             return False  # it allowed several allocations when they were made
         if option.constraints and not self._meets_constraints(claim, option, device):
             return False
+        if device.pool.has_groups and not device.is_compatible_with(self._in_use(device.pool)):
+            return False
         if device.counters and self._needs_counters(device):
             left = self._counters_left(device.pool)
             return all(left[name] >= taken for name, taken in device.counters)
         return True
+
+    def _in_use(self, pool: Pool) -> list[Device]:
+        """Return the devices of a pool that are allocated, or that this search has picked."""
+        usage = self._usage(pool)
+        allocated = [pool.by_name[name] for name in (*usage.taken, *usage.shares) if name in pool.by_name]
+        return allocated + [pick.device for picks in self.picks for pick in picks if pick.device.pool is pool]
 
     def _give_back(self, claim: int) -> None:
         self._count(claim, self.picks[claim].pop(), -1)

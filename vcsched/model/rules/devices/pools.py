@@ -13,7 +13,7 @@ from vcsched.model.rules.devices.amounts import amount
 from vcsched.model.rules.node_affinity import required_rule
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterable, Mapping
 
     from vcsched.kube.objects import NodeSelector
     from vcsched.kube.objects.devices import (
@@ -32,6 +32,7 @@ Share = tuple[tuple[str, int], ...]
 
 INCOMPLETE = "is being updated"
 _UNREAD = DeviceAttribute()
+_NO_GROUP = ("",)
 
 
 class Scope(NamedTuple):
@@ -87,6 +88,18 @@ class Device:
         attributes = self.obj.attributes
         found = attributes.get(name) or (attributes.get(identifier) if domain == self.driver else None)
         return None if found == _UNREAD else found
+
+    def is_compatible_with(self, others: Iterable[Device]) -> bool:
+        """Return whether the device can be allocated beside `others` of its pool.
+
+        All allocated devices of a counter set must have a compatibility group in common, or none of them has any.
+        """
+        common = {use.counter_set: set(use.compatibility_groups or _NO_GROUP) for use in self.obj.consumes_counters}
+        for other in others:
+            for use in other.obj.consumes_counters:
+                if use.counter_set in common:
+                    common[use.counter_set].intersection_update(use.compatibility_groups or _NO_GROUP)
+        return all(common.values())
 
     def share_for(self, requests: Mapping[str, int]) -> Share | None:
         """Return how much of each of the device's capacities an allocation would consume.
@@ -161,13 +174,14 @@ class Pool:
     """The devices of one driver and pool name, in the order in which they are allocated.
 
     - `flaw`: why no device can be allocated now, or "".
+    - `has_groups`: whether any device declares compatibility groups.
     - `node_name`: set if only this one node can use the devices.
     - `skips`: whether any device has `Device.skipped` calls.
     """
 
     __slots__ = (
-        "by_name", "counters", "devices", "driver", "flaw", "has_conditions", "name", "node_name", "scopes", "skips",
-        "slices", "usage",
+        "by_name", "counters", "devices", "driver", "flaw", "has_conditions", "has_groups", "name", "node_name",
+        "scopes", "skips", "slices", "usage",
     )  # fmt: skip
 
     def __init__(self, driver: str, name: str) -> None:
@@ -196,6 +210,7 @@ class Pool:
             self.flaw = f"is invalid: {error}"
         self.by_name = {device.name: device for device in self.devices}
         self.has_conditions = any(device.obj.binding_conditions for device in self.devices)
+        self.has_groups = any(use.compatibility_groups for each in self.devices for use in each.obj.consumes_counters)
         self.skips = any(device.skipped for device in self.devices)
         self.node_name = next(iter(self.scopes)).node_name if len(self.scopes) == 1 else ""
         if current and len(current) != current[0].pool.resource_slice_count:

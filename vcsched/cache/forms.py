@@ -109,12 +109,12 @@ class Forms:
                     del table[key]
 
     def with_claims(self, request: Request) -> Request:
-        """Return `request` as it applies to a pod with ResourceClaims: the same amounts, but never best effort.
+        """Return `request` as it applies to a pod with claims or disks: the same amounts, but never best effort.
 
-        A gang does not wait for its best-effort pods, and queue limits ignore them. Neither is right for a pod with
-        devices.
+        A gang does not wait for its best-effort pods, queue limits ignore them, and they preempt only each other. None
+        of that is right for a pod that competes for devices or volumes.
         """
-        return self._replaced(request, {}, None) if request.best_effort else request
+        return self._replaced(request, {}, None)
 
     def charged(self, asked: Request, charge: Charge) -> Request:
         """Return the request `asked`, with the amount of each resource in `charge` replaced by the charged amount."""

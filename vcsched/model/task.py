@@ -40,7 +40,7 @@ class Request:
     - `items`: (column, value) for every requested resource, even if the value is 0. Cpu and memory come first. GPU
       types are included.
     - `by_name`: the values by resource name, without GPU types, so that each GPU counts once.
-    - `best_effort`: true if only `pods` is requested.
+    - `best_effort`: true if only `pods` is requested, and the pod has no claim or disk.
     - `most`: set only if the amounts that a pending pod takes depend on the devices that it gets. It then has the upper
       bounds, and this request has the lower bounds.
     """

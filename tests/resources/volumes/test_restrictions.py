@@ -57,8 +57,9 @@ def test_a_pod_of_higher_priority_takes_the_claim() -> None:
     assert world.evicted() == ["default/old-0"]
 
 
-def test_the_reference_binds_both() -> None:
-    world = world_with(SHIPPED + "\ncompatibility: {claimsForAll: true}\n")
+def test_an_argument_leaves_the_rule_out() -> None:
+    argument = "name: predicates\n    arguments: {predicate.VolumeRestrictionsEnable: false}"
+    world = world_with(SHIPPED.replace("name: predicates", argument))
     world.gang("first", pods=1, cpu=1, claims=["data"])
     world.gang("second", pods=1, cpu=1, claims=["data"])
 

@@ -18,6 +18,7 @@ from vcsched.kube.workloads.references import controllers_of, job_id
 from vcsched.model import limits, podflags
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.amounts.requests import resize_is_infeasible
+from vcsched.model.rules.volumes.uses import has_limited_volumes
 from vcsched.model.status import BINDING, BOUND, FAILED, PENDING, RELEASING, RUNNING, SUCCEEDED, TERMINATED, status_of
 from vcsched.model.task import Nomination, Task
 from vcsched.model.work import has_other_terms
@@ -325,7 +326,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
         flaw, read = f"{excess}; the pod is not scheduled", limits.without_constraints(pod)
     try:
         request = cache.forms.request(pod)
-        if read.spec.resource_claims:
+        if request.best_effort and (read.spec.resource_claims or has_limited_volumes(read)):
             request = cache.forms.with_claims(request)
     except QuantityError as error:
         flaw = f"resource requests: {error}; the pod is not scheduled until it is recreated"

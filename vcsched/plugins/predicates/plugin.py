@@ -62,6 +62,9 @@ class Predicates(Plugin):
         spreading = args.bool("predicate.PodTopologySpreadEnable", True, about="Check topology spread constraints.")
         limits = args.bool("predicate.NodeVolumeLimitsEnable", True, about="Check a node's limit of volumes.")
         self._volume_limits = VolumeLimitsFilter() if limits else None
+        self._volume_restrictions = args.bool(
+            "predicate.VolumeRestrictionsEnable", True, about="Check ReadWriteOncePod claims and exclusive disks."
+        )
         self._volume_zone = args.bool("predicate.VolumeZoneEnable", True, about="Check the zones of bound volumes.")
         volume_binding = args.bool("predicate.VolumeBindingEnable", True, about="Check whether volumes can be bound.")
         set_aside_arguments(args)  # this and the next declare arguments for `policies.node_health`
@@ -108,7 +111,7 @@ class Predicates(Plugin):
             ssn.simulate_add_task.add(self, _nothing)
             ssn.simulate_remove_task.add(self, _nothing)
             ssn.simulate_predicate.add(self, self._pod_affinity.simulated)
-        if not ssn.compat.claims_for_all:
+        if self._volume_restrictions:
             restricted = volume_restrictions
             add(self, vector=restricted.refuse_disks, reads="room", applies=restricted.has_disks)
             add(

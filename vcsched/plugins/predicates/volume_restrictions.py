@@ -1,7 +1,7 @@
 """Volume restrictions: enforces the volumes that only one pod may use at a time.
 
 A claim with the access mode ReadWriteOncePod serves one pod in the whole cluster; a pod of higher priority may take it
-by preemption. Some disks serve only one pod per node. Volcano lacks this filter (spec 06 §11 no. 28).
+by preemption. Some disks serve only one pod per node.
 """
 
 from collections.abc import Hashable

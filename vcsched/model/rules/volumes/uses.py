@@ -2,6 +2,7 @@
 
 from typing import TYPE_CHECKING
 
+from vcsched.model.rules.volumes.disks import disks_of
 from vcsched.model.rules.volumes.drivers import attached_as
 
 if TYPE_CHECKING:
@@ -33,3 +34,8 @@ def attached_disks_of(pod: Pod) -> tuple[tuple[str, str], ...]:
     """Return (CSI driver, volume handle) for each inline disk of a pod that a driver attaches, without duplicates."""
     disks = [attached_as(volume) for volume in pod.spec.volumes]
     return tuple(dict.fromkeys([disk for disk in disks if disk[0]]))
+
+
+def has_limited_volumes(pod: Pod) -> bool:
+    """Return whether a pod has a claim or an inline disk, for which it may have to compete with other pods."""
+    return bool(claims_of(pod) or attached_disks_of(pod) or disks_of(pod.spec))

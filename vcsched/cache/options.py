@@ -31,7 +31,6 @@ class CacheOptions:
     checks_declared_features: bool = False  # pods need nodes that declare the features they use
 
     scores_capacity: bool = False  # nodes are compared by the storage that is left
-    ignored_provisioners: tuple[str, ...] = ()  # whose volumes do not count for the limits of nodes
 
     force_delete: str = "annotated"  # or "batch" or "never": the pods that are ended on a dead node
 

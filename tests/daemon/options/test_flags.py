@@ -272,6 +272,8 @@ def test_tls_needs_all_three_files() -> None:
         (["--scheduler-sharding-mode=strict"], "acts as none"),
         (["--feature-gates=PriorityClas=true"], "did you mean PriorityClass?"),
         (["--log-dir=/logs", "--resync-period=1h"], "without effect here: --resync-period, --log-dir"),
+        (["--ignored-provisioners=a,b"], "without effect here: --ignored-provisioners"),
+        (["--feature-gates=DRADerivedAttributes=true"], "without effect here: feature gate DRADerivedAttributes"),
         (["--node-selector=a"], "write key:value"),
         (["--node-selector=a:"], "write key:value"),
         (["--scheduler-name=mine"], "--leader-elect-resource-name"),

@@ -5,10 +5,8 @@ from collections.abc import Callable
 import pytest
 
 from tests.support.harness import SessionWorld
-from vcsched.cache.options import CacheOptions
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
-from vcsched.features import new_cache
 from vcsched.kube import keys
 from vcsched.simulator.volumes import PROVISIONER
 
@@ -54,19 +52,6 @@ def test_an_argument_leaves_a_rule_out_from_the_next_load_on(
 
     without = BUILT_IN.replace("name: predicates", f"name: predicates\n    arguments: {{{argument}: false}}")
     world.scheduler.configure(parse(without))
-    world.session()
-
-    assert world.binds() == {"default/web-0": "n-0"}
-
-
-def test_volumes_of_provisioners_that_are_to_be_ignored_do_not_count() -> None:
-    world = SessionWorld()
-    options = CacheOptions(ignored_provisioners=(PROVISIONER,))
-    world.cache = new_cache(options=options, clock=lambda: world.now, steady=lambda: world.now)
-    world.nodes(1, cpu=1)
-    _beyond_the_limit(world)
-    world.gang("web", pods=1, cpu=1, claims=["data"])
-
     world.session()
 
     assert world.binds() == {"default/web-0": "n-0"}

@@ -176,7 +176,7 @@ FLAGS: tuple[Flag, ...] = (
     Flag("cache-dump-dir", STRING, "/tmp", "directory of the dumps"),
     Flag("node-worker-threads", UINT32, 20, "accepted, nodes need no workers"),
     Flag("gate-removal-worker-num", INT, 5, "queue allocation gates that are removed at a time"),
-    Flag("ignored-provisioners", SLICE, (), "provisioners whose volumes do not count for the limits of nodes"),
+    Flag("ignored-provisioners", SLICE, (), "accepted, CSINodes decide the limits of volumes"),
     Flag("resource-sync-timeout", DURATION, 60.0, "how long to wait for the initial lists; 0: do not wait"),
     Flag("disable-default-scheduler-config", BOOL, False, "do not start without a valid --scheduler-conf"),
     Flag("scheduler-sharding-mode", STRING, "none", "hard: use only the nodes of a NodeShard; soft: prefer them"),

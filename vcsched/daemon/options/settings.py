@@ -104,7 +104,6 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
         is_part=member is not None,
         gangs_from=gangs_from(options, member),
         shard=f"{member.base}-{member.ordinal} of {member.count}" if member is not None else "",
-        ignored_provisioners=options.ignored_provisioners,
         force_delete=options.force_delete,
         node_autoscaling=options.node_autoscaling,
         node_wait_s=options.node_wait,

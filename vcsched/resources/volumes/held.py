@@ -41,7 +41,7 @@ class HeldVolumes(HeldResource):
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)
-        self._storage = self.state.add_part(Storage(self.state, cache.options.ignored_provisioners))
+        self._storage = self.state.add_part(Storage(self.state))
 
     @override
     def applies(self, task: Task) -> bool:

@@ -4,7 +4,7 @@
 cluster without claims, `Storage` is empty and is never consulted (spec 06 §2.14-2.15).
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from vcsched.columns.counters import Clock
@@ -38,7 +38,7 @@ PATIENCE_S = 600.0
 class Storage:
     """The cluster's storage: claims by "namespace/name", volumes by name, and free volumes by class in `pools`."""
 
-    def __init__(self, cluster_state: ClusterState, ignored_provisioners: Iterable[str] = ()) -> None:
+    def __init__(self, cluster_state: ClusterState) -> None:
         self.claims: dict[str, Claim] = {}
         self.volumes: dict[str, Volume] = {}
         self.pools: dict[str, Pool] = {}
@@ -48,7 +48,6 @@ class Storage:
         self._clock = clock
         reaching = self.reaching = Reaching(cluster_state, cluster_state.counters.topology)
         self.attachments = Attachments(cluster_state)
-        self._uncounted = frozenset(map(driver_of, ignored_provisioners))
         self._kept: dict[str, Volume] = {}  # by claim: the free volume that is pre-bound to it
         self._reading = Reading(self.offers)
         self.topologies = Topologies(cluster_state.nodes_by_name, self._reading)
@@ -71,8 +70,7 @@ class Storage:
                 if claim.name in own:
                     claim.made_for = task.uid
         if disks := attached_disks_of(task.pod):
-            counted = [(resource_of(driver), name) for driver, name in disks if driver not in self._uncounted]
-            task.disks = tuple(counted)
+            task.disks = tuple([(resource_of(driver), name) for driver, name in disks])
 
     def leave(self, task: Task) -> None:
         """Unlink a removed pod from its claims and inline disks."""
@@ -225,9 +223,8 @@ class Storage:
         driver = driver_of(made_by.provisioner) if made_by is not None else ""
         if volume is not None:
             driver = volume.driver
-        is_counted = driver not in self._uncounted
         name = volume.handle or volume.name if volume is not None else ""
-        self.attachments.identify(claim, driver if is_counted else "", name)
+        self.attachments.identify(claim, driver, name)
 
     def lacks_volume(self, claim: Claim) -> None:
         """Record that a claim is bound to a volume that has not been seen yet."""

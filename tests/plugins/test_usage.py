@@ -109,9 +109,13 @@ def test_the_estimate_lies_between_nothing_and_the_limit(limit, request_ratio, b
 @pytest.mark.parametrize(
     ("cpu", "memory", "expected"), [(500, 300, (500, 300)), ("1", "1Gi", (1000, 1024)), ("-1", "bad", (250, 200))]
 )
-def test_a_best_effort_pod_has_a_fixed_estimate(cpu, memory, expected):
+@pytest.mark.parametrize("claims", [{}, {"devices": ["gpu"]}, {"claims": ["data"]}], ids=["none", "device", "volume"])
+def test_a_pod_without_requests_has_a_fixed_estimate(cpu, memory, expected, claims):
     world = SessionWorld()
-    world.pod("p")
+    world.device_class()
+    world.devices("", 1)
+    world.resource_claim("gpu")
+    world.pod("p", **claims)
     world.sync()
     found = Estimator(Arguments({"be_cpu": cpu, "be_mem": memory})).of(world.task("p"), 0.0)
     assert (found[0], found[1] / 2**20) == expected

@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import CPU, MEMORY
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.algebra import is_empty
 from vcsched.model.amounts.quantity import MOST, QuantityError, milli, whole
 from vcsched.model.amounts.requests import is_restartable
 
@@ -33,7 +34,7 @@ class Estimator:
     def of(self, task: Task, load: float) -> tuple[float, float]:
         """Return the (millicores, bytes) that a new pod is expected to use, on a node whose `load` is from 0 to 1."""
         risk = self._risk_factor if load >= self._risk_threshold else 1.0
-        if task.best_effort:
+        if is_empty(task.form.as_asked().request.by_name):  # also with claims, which say nothing about load
             return self._best_effort[0] * risk, self._best_effort[1] * risk
         return self._of_resource(task, CPU, risk), self._of_resource(task, MEMORY, risk)
 

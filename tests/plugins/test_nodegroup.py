@@ -1,7 +1,10 @@
 """nodegroup over several sessions; the recorded cases have its single answers."""
 
+import pytest
+
 from tests.support.harness import SessionWorld
 from tests.support.plugins.configuring import conf, entry, warnings_in
+from vcsched.conf.reader import parse
 from vcsched.kube.keys import NODE_GROUP, NODE_GROUP_LIMITS
 
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
@@ -100,3 +103,36 @@ def test_a_group_without_nodes_is_reported_once(caplog):
     world.session()
     (warning,) = warnings_in(caplog)
     assert f"queue q names the node group gpus, which has no nodes; label nodes with {NODE_GROUP}=gpus" in warning
+
+
+@pytest.mark.parametrize("profile", ["default", "reference"])
+def test_a_gang_gets_the_hypernode_in_which_its_queues_group_has_enough_nodes(profile):
+    plugins = ["gang", "nodegroup", "predicates", "network-topology-aware"]
+    world = SessionWorld(conf(plugins, compatibility={"profile": profile}))
+    for rack, members in {"x": "abb", "y": "aab"}.items():
+        for number, group in enumerate(members):
+            world.node(f"{rack}{number}", cpu=1, labels={NODE_GROUP: group})
+        world.hypernode(rack, 1, pattern=f"^{rack}")
+    for name in "ab":
+        queue(world, name, name)
+        spec = world.gang(name, pods=2, cpu=1, queue=name).group["spec"]
+        spec["networkTopology"] = {"mode": "hard", "highestTierAllowed": 1}
+
+    world.session()
+
+    assert {node: pod.removeprefix("default/")[0] for pod, node in world.binds().items()} == {
+        "y0": "a", "y1": "a", "x1": "b", "x2": "b",
+    }  # fmt: skip
+
+
+def test_the_switch_of_volcanos_queue_filter_is_reported_and_leaves_the_groups_in_force():
+    plugin = entry("nodegroup", enableQueueNodeFilter=False)
+    world = groups(plugin)
+    queue(world, "q", "b")
+    world.gang("job", pods=8, min_member=1, cpu=1, queue="q")
+
+    world.session()
+
+    assert list(world.binds().values()) == ["b"] * 4
+    (finding,) = [each for each in parse(conf([plugin])).findings if "enableQueueNodeFilter" in each.message]
+    assert (finding.refuses, "enablePredicate" in finding.message) == (False, True)

@@ -34,7 +34,7 @@ MOST_ITEMS = 256  # of tiers, of the plugins of a tier, of configurations
 MOST_KEYS = 1_024  # of a map
 
 _TOP = ("actions", "tiers", "configurations", "metrics", "compatibility")
-_PLUGIN = ("name", "arguments", *switches.DEFAULTS)
+_PLUGIN = ("name", "arguments", *switches.DEFAULTS, *switches.SILENT)
 _PASSED_OVER = ("; ignored", "; it is skipped")
 
 
@@ -164,6 +164,9 @@ class _Reader:
             elif value is not None:
                 self.refuse(keys[switch], f"plugin {name}: {switch} is {value!r}; it must be true or false, unquoted")
         places = {key: go_yaml.place(item) for key, item in keys.items()}
+        for switch, instead in switches.SILENT.items():
+            if switch in keys:
+                self.add(*places[switch], "warning", f"plugin {name}: {switch} has no effect: {instead}")
         arguments = self._arguments(keys.get("arguments"), f"plugin {name}", places)
         places.setdefault("name", go_yaml.place(node))
         return PluginEntry(name, MappingProxyType(enabled), arguments, places)

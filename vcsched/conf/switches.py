@@ -41,3 +41,6 @@ DEFAULTS: Mapping[str, bool] = MappingProxyType(
     }
 )
 """The default value of each enable switch, for a plugin entry that does not set it."""
+
+SILENT: Mapping[str, str] = MappingProxyType({"enableQueueNodeFilter": "enablePredicate turns all filters on or off"})
+"""The switches that Volcano reads and vcsched ignores, each with a sentence that says what happens instead."""

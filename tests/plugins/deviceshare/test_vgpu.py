@@ -3,10 +3,11 @@
 import pytest
 
 from tests.support.harness import SessionWorld
-from tests.support.plugins.deviceshare_worlds import PLUGINS, CardWorld, vgpu
+from tests.support.plugins.deviceshare_worlds import PLUGINS, CardWorld, configuration, vgpu
 from tests.support.plugins.mig import MIG
 from vcsched.answers.questions.node import node as about_node
 from vcsched.conf.arguments import Arguments
+from vcsched.conf.reader import parse
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, QueueStatus
 from vcsched.plugins.deviceshare import DeviceShare
@@ -146,6 +147,32 @@ def test_mig_pods_get_the_smallest_free_instance_of_the_geometry_in_use() -> Non
         "GPU-n-0[group2-3],NVIDIA,1000,0:",
         "GPU-n-0[group2-2],NVIDIA,1000,0:",
     ]
+
+
+@pytest.mark.parametrize(("held", "wanted", "slots"), [(0, 1000, [3, 1, 2]), (3, 8000, [0, 1, 2])])
+def test_a_mig_card_offers_its_other_profiles_beside_the_one_in_use(held: int, wanted: int, slots: list[int]) -> None:
+    world = CardWorld()
+    world.device_config(MIG % 0)
+    world.vgpus(world.node("n"), memory=40960, mig=True)
+    world.holder("old", f"GPU-n-0[group2-{held}]", 1000)
+    world.gang("new", pods=4, min_member=1, requests=vgpu(wanted))
+    world.run()
+
+    assert world.cards() == [f"GPU-n-0[group2-{slot}]" for slot in slots]
+
+
+def test_cards_and_their_pods_count_if_they_were_known_before_the_configuration() -> None:
+    world = CardWorld(VGPUEnable=False)
+    world.vgpus(world.node("n"))
+    world.holder("old", "GPU-n-0", 10000)
+    world.gang("large", requests=vgpu(8000))
+    world.gang("small", requests=vgpu(4000))
+    world.run()
+
+    world.scheduler.configure(parse(configuration(VGPUEnable=True)))
+    world.run()
+
+    assert (world.bound("large"), world.cards()) == (0, ["GPU-n-0"])
 
 
 def test_a_mig_card_changes_its_geometry_when_its_last_pod_is_gone() -> None:

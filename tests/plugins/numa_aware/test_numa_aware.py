@@ -169,6 +169,42 @@ def test_a_bind_that_is_refused_gives_its_cpus_back() -> None:
     assert world.free("n-0") == "0-7"
 
 
+@pytest.mark.parametrize("profile", ["default", "reference"])
+@pytest.mark.parametrize("end", ["deleted", "failed", "bound elsewhere"])
+def test_the_cpus_of_a_bind_that_the_watch_never_confirms_go_to_the_next_pod(end: str, profile: str) -> None:
+    world = NumaWorld(CONF + f"compatibility: {{profile: {profile}}}")
+    world.machines(1)
+    (pod,) = world.pinned("first", cpu=4).pods
+    world.pinned("second", cpu=4)
+    world.pinned("next", cpu=4)
+    world.session()
+    assert sorted(world.cpus()) == ["first-0", "second-0"]
+
+    if end == "deleted":
+        world.delete(pod)
+    else:
+        world.node("other", cpu=4)
+        pod["spec"]["nodeName"], pod["status"]["phase"] = ("n-0", "Failed") if end == "failed" else ("other", "Pending")
+        world.upsert([pod])
+    world.session()
+
+    assert world.cpus()["next-0"] == world.cpus()["first-0"]
+
+
+@pytest.mark.parametrize("profile", ["default", "reference"])
+def test_a_pod_that_waits_for_a_terminating_one_keeps_no_cpus_after_its_deletion(profile: str) -> None:
+    world = NumaWorld(CONF + f"compatibility: {{profile: {profile}}}")
+    world.machines(1)
+    world.pod("old", node="n-0", cpu=6)["metadata"]["deletionTimestamp"] = "2027-01-01T00:00:00Z"
+    (pod,) = world.pinned("waits", cpu=4).pods
+    world.session(2)
+
+    world.delete(pod)
+    world.session()
+
+    assert (world.binds(), world.free("n-0")) == ({}, "0-7")
+
+
 @pytest.mark.parametrize(
     ("policy", "cpu", "told"),
     [

@@ -2,7 +2,10 @@
 
 import pytest
 
+from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import conf
 from tests.support.plugins.stage import Obj, Stage, affinity, node, pod, spread, term
+from vcsched.kube.keys import HOSTNAME
 from vcsched.model.status import RELEASING
 
 WORKER = {"role": "worker"}
@@ -24,6 +27,26 @@ def test_an_anti_affine_pod_placed_a_moment_ago_keeps_others_off() -> None:
     assert stage.texts("ns1/c") == {"n1": refused, "n2": refused, "n3": []}
     stage.move("ns1/a", "")
     assert stage.texts("ns1/b") == stage.texts("ns1/c") == {"n1": [], "n2": [], "n3": []}
+
+
+@pytest.mark.parametrize("profile", ["default", "reference"])
+@pytest.mark.parametrize("plugins", [["predicates", "nodeorder"], ["nodeorder", "predicates"]])
+@pytest.mark.parametrize("is_required", [True, False])
+@pytest.mark.parametrize("is_undone", [True, False])
+def test_the_anti_affinity_of_a_pod_of_the_same_session_counts_unless_its_gang_was_undone(
+    is_undone: bool, is_required: bool, plugins: list[str], profile: str
+) -> None:
+    world = SessionWorld(conf(["gang", *plugins], compatibility={"profile": profile}))
+    world.node("large", cpu=100)
+    world.node("small", cpu=4)
+    workers = term(HOSTNAME, WORKER)
+    apart = affinity(workers, anti=True) if is_required else affinity(preferred=[(100, workers)], anti=True)
+    world.gang("first", pods=1 + is_undone, cpu=60 if is_undone else 5, affinity=apart, min_resources=None)
+    world.gang("worker", cpu=2, labels=WORKER)
+
+    world.session()
+
+    assert (world.bound("first"), world.binds()["default/worker-0"]) == ((0, "large") if is_undone else (1, "small"))
 
 
 def test_the_first_pod_of_a_group_that_wants_to_be_together_may_start_where_the_key_is() -> None:

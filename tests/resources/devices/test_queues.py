@@ -3,6 +3,7 @@
 import pytest
 
 from tests.support.device_world import DeviceWorld
+from tests.support.plugins.configuring import conf
 from vcsched.answers.questions.queue import queue as explain_queue
 from vcsched.answers.questions.queues import queues
 from vcsched.answers.trials.never import never
@@ -176,6 +177,47 @@ def test_a_replacement_shares_the_claim_of_a_terminating_pod_if_nobody_waits_for
     world.run()
 
     assert world.bound("new") == 1
+
+
+@pytest.mark.parametrize("profile", ["default", "reference"])
+def test_a_gang_that_waits_for_a_terminating_pod_keeps_no_device_beyond_the_session(profile):
+    world = DeviceWorld(conf(["gang", "predicates"], compatibility={"profile": profile}))
+    world.gpu_nodes(1, 2, cpu=4)
+    world.claim_template("one")
+    world.claim_template("two", count=2)
+    world.pod("old", node="n-0", cpu=2)["metadata"]["deletionTimestamp"] = stamp_of(world.now + 30)
+    pods = world.gang("waits", pods=2, cpu=2, devices={"gpu": "one"}).pods
+    world.run(2)
+    assert (world.binds(), world.taken()) == ({}, 0)
+
+    for pod in pods:
+        world.delete(pod)
+    world.gang("next", cpu=1, devices={"gpu": "two"})
+    world.run()
+
+    assert world.given("next-0") == ["n-0/gpu-0", "n-0/gpu-1"]
+
+
+@pytest.mark.parametrize("profile", ["default", "reference"])
+@pytest.mark.parametrize("options", [{}, SHAREABLE])
+def test_two_preemptors_evict_one_pod_each_and_get_different_devices(options, profile):
+    actions = "enqueue, allocate, preempt"
+    world = DeviceWorld(conf(["priority", "gang", "predicates"], actions=actions, compatibility={"profile": profile}))
+    world.gpu_nodes(1, 3, **options)
+    world.priority_class("high", 100)
+    world.claim_template("one")
+    world.gang("low", pods=3, min_member=0, devices={"gpu": "one"})
+    world.run()
+    for name in "ab":
+        world.gang(name, priority_class="high", devices={"gpu": "one"})
+    world.run()
+    victims = [key.removeprefix("default/") for key in world.evicted()]
+    freed = sorted(device for victim in victims for device in world.given(victim))
+    for victim in victims:
+        world.end(victim)
+    world.run(2)
+
+    assert (len(world.evicted()), sorted(world.given("a-0") + world.given("b-0"))) == (2, freed)
 
 
 def test_a_shared_claim_is_freed_only_by_evicting_all_its_pods():

@@ -46,7 +46,7 @@ class VolumeMount(Wire, frozen=True, kw_only=True):
 
 
 class Container(Wire, frozen=True, kw_only=True):
-    """A container. `volume_mounts` is None unless a mount has options, which saves memory for nearly every pod."""
+    """A container. `volume_mounts` is unset unless a mount has options, which saves memory for nearly every pod."""
 
     name: str = ""
     image: str = ""
@@ -54,11 +54,12 @@ class Container(Wire, frozen=True, kw_only=True):
     restart_policy_rules: tuple[RestartRule, ...] = ()
     ports: tuple[ContainerPort, ...] = ()
     resources: Resources = part(Resources)
-    volume_mounts: tuple[VolumeMount, ...] | None = None
+    volume_mounts: tuple[VolumeMount, ...] | msgspec.UnsetType | None = msgspec.UNSET
 
     def __post_init__(self) -> None:
-        if self.volume_mounts is not None and not any(mount.bind_mount_options for mount in self.volume_mounts):
-            force_setattr(self, "volume_mounts", None)
+        mounts = self.volume_mounts
+        if mounts is not msgspec.UNSET and not any(mount.bind_mount_options for mount in mounts or ()):
+            force_setattr(self, "volume_mounts", msgspec.UNSET)
 
 
 class SchedulingGate(Wire, frozen=True, kw_only=True):

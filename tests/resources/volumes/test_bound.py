@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from tests.support.actions.situations import SHIPPED
 from tests.support.harness import SessionWorld
 from vcsched.kube import keys
 
@@ -156,3 +157,21 @@ def test_the_claim_of_an_ephemeral_volume_must_be_the_pods_own(world: SessionWor
     world.session()
 
     assert world.binds() == {"default/web-0": "b-0"}
+
+
+@pytest.mark.parametrize("profile", ["default", "reference"])
+@pytest.mark.parametrize("shares", ["proportion", "capacity"])
+@pytest.mark.parametrize("used_cpus", [0, 2, 4])
+def test_a_pod_that_needs_only_a_volume_starts_however_many_cpus_are_used(used_cpus, shares, profile) -> None:
+    world = SessionWorld(SHIPPED.replace("proportion", shares) + f"compatibility: {{profile: {profile}}}")
+    world.node("n", cpu=4)
+    world.storage_class()
+    world.volume("disk")
+    world.claim("data", volume="disk")
+    if used_cpus:
+        world.running("busy", on="n", cpu=used_cpus)
+    world.gang("copy", claims=["data"])
+
+    world.session()
+
+    assert world.binds() == {"default/copy-0": "n"}

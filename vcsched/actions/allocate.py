@@ -15,7 +15,12 @@ from typing import TYPE_CHECKING, ClassVar
 from vcsched.actions._rotation import QueueRotation
 from vcsched.actions.placement.eligibility import is_due, may_be_placed
 from vcsched.actions.placement.fit import takes
-from vcsched.actions.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
+from vcsched.actions.placement.nominations import (
+    has_nomination,
+    place_on_nominated_nodes,
+    show_leaving,
+    withdraw_nominations,
+)
 from vcsched.actions.placement.placer import GangPlacer
 from vcsched.actions.placement.reference import DomainTrials
 from vcsched.cache.gangs.successors import Successors
@@ -64,6 +69,9 @@ class Allocate:
             left = [job for job in untried if job not in done] if done else untried
             self._take_turns(ssn, QueueRotation(ssn, self._could_start, left, retry_candidates, done), work)
         for job in first:
+            if job.pending:
+                with ssn.guard(job):
+                    withdraw_nominations(ssn, job)
             if job.counts[PIPELINED] and ssn.eviction_policy.keeps_nominations:
                 ssn.blocked_jobs.lift(job)  # its further pods have failed, but each session must hold these nodes
 

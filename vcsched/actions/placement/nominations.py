@@ -15,6 +15,7 @@ from vcsched.actions.placement.placer import GangPlacer
 from vcsched.actions.placement.pod_run import ALLOCATE_NOW, rows_accepting_binds
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.refusing import RefusingNodes
+from vcsched.cache.writes.status_writer import StatusWriter
 from vcsched.columns.journal import EVICT, PIPELINE, UNDONE
 from vcsched.model.status import PENDING
 
@@ -33,6 +34,28 @@ def has_nomination(job: Job) -> bool:
         if nominated_node_name(task):
             return True
     return False
+
+
+def withdraw_nominations(ssn: Session, job: Job) -> None:
+    """Clear all nominations of a job that could not be placed, if one of these nodes no longer takes its pod.
+
+    The other nodes are of no use to the gang alone. Left in place, their nominations would keep other schedulers off
+    these nodes, and would tell an autoscaler that the pods need no new ones.
+    """
+    tasks = [task for task in job.pending.values() if task.nominated or nominated_node_name(task)]
+    if any(_has_lost_node(ssn, task) for task in tasks):
+        for task in tasks:
+            ssn.part(StatusWriter).clear_nomination(task)
+
+
+def _has_lost_node(ssn: Session, task: Task) -> bool:
+    node = ssn.nodes.get(nominated_node_name(task))
+    if node is None:
+        return True
+    if ssn.pre_predicate(task) is not None:
+        return False
+    ask = ssn.search.ask(task)
+    return ssn.search.choice_at(ask, node.row) is None and not takes(ssn, ask, node)
 
 
 def show_leaving(ssn: Session) -> None:

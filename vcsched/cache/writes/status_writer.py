@@ -140,12 +140,16 @@ class StatusWriter:
         if task.is_placeholder:
             return
         self._clearing.add(task.uid)
-        number = self._outbox.number(lambda uid, wrote: self._clearing.discard(uid), task.uid)
+        number = self._outbox.number(self._cleared, task)
         self._outbox.send(
             PodStatus(
                 no=number, namespace=task.namespace, name=task.name, uid=task.uid, conditions=(), nominated=""
             )  # fmt: skip
         )
+
+    def _cleared(self, task: Task, wrote: Wrote) -> None:
+        self._clearing.discard(task.uid)
+        self._marked(task, wrote)
 
     def _marked(self, task: Task, wrote: Wrote) -> None:
         if not wrote.ok and wrote.status != 404:

@@ -120,7 +120,7 @@ class _Indexes:
 
 
 class BetweenQueues(VictimRules):
-    """The victim rules of reclaim: victims are running pods of other queues that exceed their share.
+    """The victim rules of reclaim: victims are pods of other queues that exceed their share.
 
     A pod is not a victim if its queue could reclaim the resources back.
     """

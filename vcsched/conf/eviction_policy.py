@@ -33,6 +33,8 @@ class EvictionPolicy:
     """Whether `preempt` uses free resources first, spares victims that turn out not to be needed, and remembers failed
     attempts.
     """
+    reclaims_unstarted: bool
+    """Whether `reclaim` also evicts pods that are bound but do not run yet, for example while they pull an image."""
 
     @classmethod
     def of(cls, compat: Compatibility) -> EvictionPolicy:
@@ -43,6 +45,7 @@ class EvictionPolicy:
             asks_filters=not compat.evict_unchecked,
             keeps_nominations=not compat.evict_unchecked,
             preempt_spares=not compat.preempt_no_reprieve,
+            reclaims_unstarted=compat.reclaim_node_order == "cheapest",
         )
 
     @property

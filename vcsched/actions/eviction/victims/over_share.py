@@ -5,10 +5,9 @@ from operator import gt, is_
 from typing import TYPE_CHECKING, override
 
 from vcsched.actions.eviction.search.index import VictimIndex, VictimJobChanges, rows_of
-from vcsched.actions.eviction.victims.shares import predictors
+from vcsched.actions.eviction.victims.shares import has_reclaimable_status, predictors
 from vcsched.columns.change_log import Cursor
 from vcsched.model.protection import is_reclaimable
-from vcsched.model.status import RUNNING
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -138,10 +137,10 @@ class OverShare(VictimIndex):
     @override
     def victims_on(self, node: Node) -> list[Victim]:
         victims: list[Victim] = []
-        current = self._current
+        ssn, current = self._ssn, self._current
         for task in node.tasks.values():
             job = task.job
-            if task.status != RUNNING or not is_reclaimable(task) or job is None or job.queue is None:
+            if job is None or job.queue is None or not (has_reclaimable_status(ssn, task) and is_reclaimable(task)):
                 continue
             known = current.get(job.queue)
             kind, highest = (known and known.get(task.request)) or self._verdict(job.queue, task.request)

@@ -12,7 +12,7 @@ from vcsched.cache.writes.evictions import EvictionRecords
 from vcsched.framework.combining import ABSTAIN
 from vcsched.framework.rule_points import Limit
 from vcsched.model.protection import is_reclaimable
-from vcsched.model.status import RUNNING
+from vcsched.model.status import BOUND, RUNNING
 
 if TYPE_CHECKING:
     from vcsched.framework.rule_points import TakesBack, VictimPolicyTraits
@@ -93,10 +93,15 @@ def has_won_from(ssn: Session, victim: Job, queue: Queue) -> bool:
     return reclaim_pause is not None and (reclaim_pause.lasts(ssn.steady) or not ssn.reclaimable.weighs_queues)
 
 
+def has_reclaimable_status(ssn: Session, task: Task) -> bool:
+    """Return whether a pod is far enough in its life for reclaim to evict it."""
+    return task.status == RUNNING or (task.status == BOUND and ssn.eviction_policy.reclaims_unstarted)
+
+
 def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:
-    """Return whether reclaim considers a pod: it runs in another, reclaimable queue, and no back-off protects it."""
+    """Return whether reclaim considers a pod: it is in another, reclaimable queue, and no back-off protects it."""
     job = victim.job
-    if victim.status != RUNNING or not is_reclaimable(victim) or job is None or job.queue is None:
+    if not has_reclaimable_status(ssn, victim) or not is_reclaimable(victim) or job is None or job.queue is None:
         return False
     if not job.queue.is_reclaimable_by(ask.queue):
         return False

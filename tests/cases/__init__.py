@@ -6,5 +6,5 @@
 
 A failing case prints its nodes, queues and jobs as tables, expected and actual, and why each pending task is
 pending. `deliberate.toml` says which cases come out differently under the default profile, by compatibility
-switch; `defects.toml` lists cases that rest on a defect of Volcano we do not follow.
+switch; `defects.toml` lists cases that were recorded with a defect of Volcano which we do not repeat.
 """

@@ -16,7 +16,7 @@ from vcsched.conf.compat import SWITCHES
 
 from . import product
 from .compare import differences
-from .loader import HERE, Case, default_folder, files, read_file
+from .loader import HERE, Case, default_folder, defects, files, read_file
 from .tables import report
 
 FILE = HERE / "deliberate.toml"
@@ -38,7 +38,6 @@ DECIDING = (
     "gangVictimScope",
     "pdbStrict",
     "singlePodVictims",
-    "unevictRunning",
     "barePods",
     "equalNodes",
     "stuckHoldsRoom",
@@ -49,7 +48,6 @@ DECIDING = (
     "unknownPlugins",
     "othersHoldNothing",
     "numaLoose",
-    "claimsForAll",
     "innerSharesStand",
     "laterQueuesLose",
     "firstChoiceStands",
@@ -133,11 +131,10 @@ def _content() -> dict[str, Found]:
 def main(parts: Collection[str]) -> int:
     """Find the rows and write the file; 1 if some case is explained by no row. All families take many minutes, so
     arguments may name parts of the file names to count again."""
-    defects = {entry["case"] for entry in tomllib.loads((HERE / "defects.toml").read_text())["defect"]}
     text, failures = [HEAD], 0
     for path in files(default_folder()):
         is_chosen = not parts or any(part in path.name for part in parts)
-        unexplained, found = explain(path, defects, by_any_row) if is_chosen else ([], expected(path))
+        unexplained, found = explain(path, defects(), by_any_row) if is_chosen else ([], expected(path))
         failures += len(unexplained)
         print("\n\n".join(unexplained), end="")
         if found:

@@ -3,6 +3,7 @@
 import functools
 import json
 import lzma
+import tomllib
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -77,3 +78,10 @@ def files(folder: Path) -> list[Path]:
 def default_folder() -> Path:
     """The shared folder where it is there, else the packed copy of its generated and targeted cases."""
     return SHARED if SHARED.is_dir() else PACKED
+
+
+@functools.cache
+def defects() -> dict[str, str]:
+    """The cases of defects.toml by name, each with the commits that fixed its defect in Volcano, or ""."""
+    entries = tomllib.loads((HERE / "defects.toml").read_text())["defect"]
+    return {name: entry.get("fixed_by", "") for entry in entries for name in entry["cases"]}

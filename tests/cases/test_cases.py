@@ -1,7 +1,5 @@
 """Every recorded case of a built subject comes out as in Volcano, or differs where we mean it to."""
 
-import functools
-import tomllib
 from pathlib import Path
 from typing import Any
 
@@ -11,16 +9,10 @@ from tests.support.generators.judge import verdict
 
 from . import deliberate, product
 from .compare import differences
-from .loader import HERE, Case, files, read_file
+from .loader import Case, defects, files, read_file
 from .outcome import Outcome
 from .reporting import Chunk, folder_of, to_run
 from .tables import report
-
-
-@functools.cache
-def defects() -> frozenset[str]:
-    """Names of the cases of defects.toml."""
-    return frozenset(entry["case"] for entry in tomllib.loads((HERE / "defects.toml").read_text())["defect"])
 
 
 @pytest.mark.slow
@@ -38,7 +30,7 @@ def test_cases_come_out_as_in_the_reference(chunk: Chunk, record_property: Any) 
 
 
 def without_the_defect(case: Case, lines: list[str], outcome: Outcome) -> list[str]:
-    """What is wrong with a case of the defect list: it must be as the oracle has it without the defects."""
+    """What is wrong with a case of the defect list: it must be as the oracle has it."""
     return verdict(case, outcome)[0] if lines else ["comes out as recorded: remove it from defects.toml"]
 
 
@@ -56,6 +48,6 @@ def test_under_the_default_profile_only_deliberate_differences_show(
         assert found == deliberate.expected(case_file), "run python -m tests.cases.deliberate, review the change"
 
 
-def test_at_most_one_case_in_a_hundred_rests_on_a_defect(request: pytest.FixtureRequest) -> None:
+def test_at_most_one_case_in_a_hundred_rests_on_a_defect_that_volcano_still_has(request: pytest.FixtureRequest) -> None:
     names = [case.name for path in files(folder_of(request.config)) for case in read_file(path)]
-    assert len(defects() & set(names)) <= len(names) / 100
+    assert len([name for name in names if defects().get(name) == ""]) <= len(names) / 100

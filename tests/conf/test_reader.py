@@ -259,6 +259,12 @@ def test_a_compatibility_value_that_does_not_exist_refuses_the_text(text: str, p
     assert part in finding.message
 
 
+@pytest.mark.parametrize("switch", ["fixedReservations", "unevictRunning", "claimsForAll"])
+def test_a_removed_compatibility_switch_is_ignored_with_a_warning(switch: str) -> None:
+    (finding,) = read(f"actions: allocate\ncompatibility: {{{switch}: true}}\n").findings
+    assert (finding.severity, finding.refuses) == ("warning", False)
+
+
 def test_a_misspelt_compatibility_switch_is_ignored_with_a_warning() -> None:
     (finding,) = read("actions: allocate\ncompatibility: {pdbstrict: true}\n").findings
     assert "did you mean pdbStrict?" in finding.message

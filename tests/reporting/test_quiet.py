@@ -14,6 +14,7 @@ from vcsched.conf.loader import BUILT_IN
 from vcsched.kube.keys import JOB_ALLOCATED_HYPERNODE
 from vcsched.kube.link import Bind, Event, Outbound, PodGroupStatus, PodStatus
 from vcsched.kube.write.bodies import podgroup_status
+from vcsched.simulator.world import role
 
 
 def written(story: Story, kind: type, since: int = 0) -> int:
@@ -193,3 +194,23 @@ def test_who_waits_costs_hardly_a_write_while_short_jobs_come_and_go() -> None:
 
 def _is_about_waiting(message: Outbound) -> bool:
     return (message.about.name if isinstance(message, Event) else getattr(message, "name", "")).startswith("waits")
+
+
+@pytest.mark.parametrize("profile", ["default", "reference"])
+def test_the_message_of_a_podgroup_stays_when_its_pods_are_created_again_with_the_same_names(profile: str) -> None:
+    world = SessionWorld(f"{BUILT_IN}\ncompatibility: {{profile: {profile}}}")
+    world.node("n", cpu=2, memory="2Gi")
+    roles = {"a": role(1, cpu=4), "b": role(1, memory="9Gi"), "c": role(1, cpu=1, node_selector={"pool": "none"})}
+    pods = world.gang("job", roles=roles, min_member=1, min_resources=None, phase="Inqueue").pods
+    world.session()
+
+    for day, pod in enumerate(pods, 1):
+        world.delete(pod)
+        pod["metadata"] |= {"uid": f"again-{day}", "creationTimestamp": f"2026-03-0{day}T00:00:00Z"}
+        world.upsert([pod])
+        world.reply()
+        world.now += 400
+        world.session()
+
+    written = [each for write in world.of_type(PodGroupStatus) for each in write.status.conditions]
+    assert len({condition.message for condition in written}) == 1

@@ -12,6 +12,17 @@ def _placing(args: Arguments) -> None:
     args.bool("predicateErrorCacheEnable", True, about="With `roleSkip`: a node that refuses a pod refuses its role.")
 
 
+def nomination_ttl_s(args: Arguments) -> float:
+    """Return the argument `nominationTTLSeconds` of `allocate`, or infinity if nominations do not expire."""
+    about = "With `gangVictimScope: all`: how long a gang waits for its victims while other nodes idle; 0 is no limit."
+    return float(args.int("nominationTTLSeconds", 600, least=0, about=about)) or inf
+
+
+def _allocating(args: Arguments) -> None:
+    _placing(args)
+    nomination_ttl_s(args)
+
+
 def _for_gangs(args: Arguments) -> None:
     args.int("maxDomains", 8, least=1, about="How many domains of one tier are compared for a whole gang.")
     args.bool("allowWholeBundle", True, about="Whether a job may fall below its minimum for a whole gang.")
@@ -63,7 +74,7 @@ def _reclaiming_for_gangs(args: Arguments) -> None:
 
 
 DECLARE: dict[str, Callable[[Arguments], None]] = {
-    "allocate": _placing,
+    "allocate": _allocating,
     "backfill": _placing,
     "preempt": _preempting,
     "reclaim": _reclaiming,

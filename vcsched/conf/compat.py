@@ -57,7 +57,7 @@ class Compatibility:
         "cheapest",
         "rotating",
         "Reclaim picks the node whose victims have the lowest priority and then lose the least work. With `rotating`, "
-        "it picks the first suitable node of a rotating order.",
+        "it picks the first suitable node of a rotating order, and evicts no pod that has yet to start.",
     )
     reclaims_minimum_only: bool = _switch(
         "reclaimsMinimumOnly",
@@ -145,10 +145,9 @@ class Compatibility:
         "gangVictimScope",
         "protective",
         "all",
-        "The actions gangpreempt and gangreclaim honour disruption budgets, cooldown times and preemptionPolicy "
-        "Never. They evict for the gang's minimum, take the cheapest plan, and evict all of a gang that they break. "
-        "With `all`, they ignore these protections, evict for all pending pods, take the first plan that works, and "
-        "leave a broken gang's pods outside the domain running.",
+        "The actions gangpreempt and gangreclaim honour cooldown times. They evict for the gang's minimum, take the "
+        "cheapest plan, and evict all of a gang that they break. With `all`, they ignore cooldown times, evict for all "
+        "pending pods, take the first plan that works, and leave a broken gang's pods outside the domain running.",
     )
     pdb_strict: bool = _switch(
         "pdbStrict",
@@ -165,13 +164,6 @@ class Compatibility:
         "Where the gang plugin does not vote on victims, a gang first loses the pods above its minimum, the least "
         "important and youngest first, and is then evicted as a whole. With `true`, single pods are evicted and the "
         "rest of the gang keeps running.",
-    )
-    unevict_running: bool = _switch(
-        "unevictRunning",
-        False,
-        True,
-        "When a tentative eviction is undone, the victim gets its previous status back. With `true`, it counts as "
-        "Running.",
     )
     unknown_plugins: Literal["refuse", "skip"] = _switch(
         "unknownPlugins",
@@ -264,14 +256,6 @@ class Compatibility:
         "all",
         "Only the 32 heaviest preferred pod affinity terms of a pod count, because each is compared with all other "
         "pods. With `all`, every term counts.",
-    )
-    claims_for_all: bool = _switch(
-        "claimsForAll",
-        False,
-        True,
-        "A ReadWriteOncePod claim serves one pod, and pods on one node do not share a disk that forbids it. Further "
-        "pods wait or preempt. With `true`, they are bound, and the kubelet cannot start them until the first pod "
-        "ends.",
     )
     numa_loose: bool = _switch(
         "numaLoose",

@@ -13,7 +13,7 @@ from vcsched.cache.writes.evictor import Evictor
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.journal import ALLOCATE, COMMITTED, EVICT, OPEN, PIPELINE, UNDONE, Op, Refused
 from vcsched.model.object_faults import FAULTS
-from vcsched.model.status import ALLOCATED, BOUND, PIPELINED, RELEASING, RUNNING
+from vcsched.model.status import ALLOCATED, PIPELINED, RELEASING
 from vcsched.model.task import Attempt
 from vcsched.model.work import hours_lost, hours_text
 
@@ -62,7 +62,6 @@ class Statement:
 
     def __init__(self, ssn: Session, *, is_dry_run: bool = False) -> None:
         self._ssn = ssn
-        self._unevicts_to_running = ssn.compat.unevict_running and not is_dry_run
         self._is_dry_run = is_dry_run
         self.ops: list[Op] = []
         self.beneficiary = ""  # key of the job that evictions are made for
@@ -111,7 +110,7 @@ class Statement:
     def _take_back(self, task: Task, kind: str) -> None:
         op = next(op for op in reversed(self.ops) if op.task is task and op.kind == kind)
         self.ops.remove(op)
-        self._undo(op)
+        undo(self._ssn, op)
 
     def _do(self, op: Op, status: int, decisions: tuple[Any, ...] = ()) -> str:
         ssn = self._ssn
@@ -164,12 +163,7 @@ class Statement:
             if op.kind != EVICT and not self._is_dry_run:
                 task: Task = op.task
                 task.attempt = Attempt(task.status, task.node, task.after_eviction)
-            self._undo(op)
-
-    def _undo(self, op: Op) -> None:
-        undo(self._ssn, op)
-        if op.kind == EVICT and self._unevicts_to_running:
-            self._ssn.accounting.place(op.task, RUNNING, op.was_node, hidden=op.was_hidden)
+            undo(self._ssn, op)
 
     # ------------------------------------------------------------------ composing
 
@@ -325,8 +319,6 @@ def settle(ssn: Session) -> None:
                 op.state = UNDONE
                 if task.held:
                     ssn.cluster_state.held.recharge(ssn.ledgers.active)
-            elif op.state == UNDONE and op.kind == EVICT and task.status == RUNNING and op.was_status == BOUND:
-                accounting.place(task, BOUND, task.node)  # shown as Running for this session only (`unevictRunning`)
             elif op.state == COMMITTED and op.kind == EVICT:
                 accounting.place(task, task.status, task.node, hidden=False)
             task.op = None

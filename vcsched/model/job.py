@@ -119,6 +119,7 @@ class Job:
         "name",
         "named_queue",
         "namespace",
+        "nominated_until",
         "obj",
         "other_revisions",
         "partially_bound",
@@ -204,6 +205,7 @@ class Job:
         self.restored = 0  # how many of them are known only from `status.succeeded`
         self.collected_owner = ""  # uid of their controller
         self.failures: tuple[str, ...] = ()  # uids of the first pods of a batch/v1 Job that failed since one succeeded
+        self.nominated_until = inf  # the steady time after which it no longer waits for its nominated nodes
         self.freed_until = -inf  # the steady time until which its retries keep what evictions have freed for it
         self.has_crashed = False  # a pod has failed within that time, and none has succeeded since
         self.placeable = 0  # pending tasks without gates that ask for something

@@ -35,7 +35,7 @@ class Cooldown(Plugin):
     def open(self, ssn: Session) -> None:
         self._ssn, self._queues, now = ssn, ssn.queues, ssn.now
         ssn.cools_down.add(self, lambda task: (cooldown_end(task, self._queues) or now) > now)
-        add_protection(ssn, self, self.cooled_down)
+        add_protection(ssn, self, self.cooled_down, in_gang_actions=ssn.compat.gang_victim_scope == "protective")
 
     def cooled_down(self, evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         """Return the candidates that are not in their cooldown time, in their order, and the vote PERMIT."""

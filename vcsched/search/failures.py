@@ -33,15 +33,9 @@ def tolerable(cluster_state: ClusterState, state: ShapeState, *, room: bool) -> 
     fits = cluster_state.nodes.alive[: state.n].copy()
     if room:
         fits &= state.future_ok
-    waiting = fits.copy()
-    for columns in _by_plugin([column for column in state.filters if column.filter.reads != "job"]):
-        failed = np.zeros(state.n, dtype=np.bool_)
-        for column in columns:
-            shown = waiting & ~(failed & ~fits)
-            hard = shown & (column.codes != 0) & (column.codes != UNSCHEDULABLE)
-            fits &= ~hard
-            failed |= shown & (column.codes != 0)
-        waiting &= ~failed
+    for column in state.filters:
+        if column.filter.reads != "job":
+            fits &= (column.codes == 0) | (column.codes == UNSCHEDULABLE)
     return fits
 
 

@@ -29,7 +29,7 @@ def verdict(case: Case, outcome: Outcome) -> tuple[list[str], Outcome]:
     """Nothing if some seed of the oracle, guided by the outcome, gives it; else how the nearest one differs."""
     best: tuple[list[str], Outcome] | None = None
     for seed in range(SEEDS):
-        permitted = oracle.run(case.data, case.tiers, seed, guide=outcome.placements, mended=True)
+        permitted = oracle.run(case.data, case.tiers, seed, guide=outcome.placements)
         lines = differences(expectation(permitted), outcome)
         if best is None or len(lines) < len(best[0]):
             best = (lines, permitted)

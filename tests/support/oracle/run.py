@@ -6,7 +6,8 @@
     python -m tests.support.oracle.run -s 20 -r RES FILE        check results {case name: {binds, …}}, in the form of
                                                         `expect`: good if some seed gives them
 
-"some seeds" in the output means that the expectation holds for some free choices only.
+"some seeds" in the output means that the expectation holds for some free choices only. The `expect` of a
+case in defects.toml is wrong, so that case is left out.
 """
 
 import argparse
@@ -20,7 +21,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.cases.compare import differences
-from tests.cases.loader import read_file
+from tests.cases.loader import defects, read_file
 from tests.cases.outcome import Outcome, binds_per_job
 
 from .actions import ACTIONS
@@ -38,13 +39,12 @@ def run(
     seed: int = 0,
     guide: Mapping[str, str] | None = None,
     unknown_phase: bool = False,
-    mended: bool = False,
 ) -> Outcome:
-    """One session of a case; `guide` as in Choices, `unknown_phase` as in close, `mended` as in Session."""
+    """One session of a case; `guide` as in Choices, `unknown_phase` as in close."""
     outcome = Outcome()
     if case.get("probe"):
-        outcome.scores, outcome.unfit = probe(Session(case, tiers, Choices(seed), mended))
-    session = Session(case, tiers, Choices(seed, guide), mended)
+        outcome.scores, outcome.unfit = probe(Session(case, tiers, Choices(seed)))
+    session = Session(case, tiers, Choices(seed, guide))
     for name in case["actions"]:
         if name not in ACTIONS:
             raise NotImplementedError(f"action {name}")
@@ -130,7 +130,7 @@ def main(arguments: list[str] | None = None) -> int:
     for path in options.files:
         counts: collections.Counter[str] = collections.Counter()
         for case in read_file(path):
-            if options.containing not in case.name:
+            if options.containing not in case.name or (theirs is None and case.name in defects()):
                 continue
             expect = case.expect if theirs is None else theirs.get(case.name, {})
             results: list[list[str]] = []

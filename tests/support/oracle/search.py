@@ -50,16 +50,19 @@ def predicates_only(session: Session, task: Task, node: Node) -> Reasons:
 
 def for_eviction(session: Session, task: Task, node: Node) -> Reasons:
     """preempt and reclaim: a plainly unschedulable node may become free by evictions (spec 03 §7.6)."""
-    reasons = session.predicate(task, node)
-    return reasons if any(code != UNSCHEDULABLE for code, _ in reasons) else []
+    for function in session.functions("predicate"):
+        reasons: Reasons = function(task, node) or []
+        if any(code != UNSCHEDULABLE for code, _ in reasons):
+            return reasons
+    return []
 
 
 def for_gang_trial(session: Session, task: Task, node: Node) -> Reasons:
-    """gang actions: room now or later, then as for evictions (spec 04 §9.5)."""
+    """gang actions: room now or later, and no filter objects."""
     missing = lacking(task.request, node.future_idle())
     if missing:
         return [(UNSCHEDULABLE, f"Insufficient {missing[0]}")]
-    return for_eviction(session, task, node)
+    return session.predicate(task, node)
 
 
 # ---- search and choice

@@ -35,10 +35,9 @@ READ_KINDS = {
 class Session(ExtensionPoints):
     """Everything an action or a plugin may read, and the decisions made so far."""
 
-    def __init__(self, case: Mapping[str, Any], tiers: list[Object], choices: Choices, mended: bool = False) -> None:
-        """`mended`: without the defects of the reference that we do not repeat (spec 06 §11 nos. 1-3)."""
+    def __init__(self, case: Mapping[str, Any], tiers: list[Object], choices: Choices) -> None:
         super().__init__()
-        self.case, self.choices, self.mended = case, choices, mended
+        self.case, self.choices = case, choices
         self.now = parse_time(case["now"]) if case.get("now") else datetime.datetime.now(datetime.UTC)
         options = case.get("options") or {}
         self.shard_mode: str = options.get("scheduler-sharding-mode", "none")
@@ -54,7 +53,6 @@ class Session(ExtensionPoints):
         self.total = total_of(node.allocatable for node in self.nodes.values())
         # the pods that the upstream filters see on a node, kept by the predicates plugin (spec 06 §2.5)
         self.view = {name: node.tasks() for name, node in self.nodes.items()}
-        self._nodes_at_open = (self._nodes_with(has_pod_affinity), self._nodes_with(anti_affinity_terms))
         self.topology = hypernodes.HyperNodes(self)
         self.tiers = []
         for tier in tiers:
@@ -73,13 +71,13 @@ class Session(ExtensionPoints):
 
     @property
     def nodes_with_affinity(self) -> list[str]:
-        """Nodes with a pod that has pod affinity, at the session's open: not kept up to date (06 §11 no. 2)."""
-        return self._nodes_with(has_pod_affinity) if self.mended else self._nodes_at_open[0]
+        """Nodes with a pod that has pod affinity."""
+        return self._nodes_with(has_pod_affinity)
 
     @property
     def nodes_with_anti_affinity(self) -> list[str]:
         """The same for required anti-affinity."""
-        return self._nodes_with(anti_affinity_terms) if self.mended else self._nodes_at_open[1]
+        return self._nodes_with(anti_affinity_terms)
 
     def plugins(self) -> list[Plugin]:
         return [plugin for tier in self.tiers for _, plugin in tier]

@@ -16,6 +16,7 @@ class Operation:
     kind: str
     task: Task
     node: str = ""
+    was: str = ""  # the status of a victim
 
 
 class Statement:
@@ -26,11 +27,11 @@ class Statement:
         self.operations: list[Operation] = []
 
     def evict(self, task: Task) -> None:
-        task.status = "Releasing"
+        was, task.status = task.status, "Releasing"
         if task.node in self.session.nodes:
             self.session.nodes[task.node].update(task)
         self.session.fire("on_deallocate", task)
-        self.operations.append(Operation("evict", task))
+        self.operations.append(Operation("evict", task, was=was))
 
     def allocate(self, task: Task, node: str) -> None:
         self._place("allocate", task, node)
@@ -46,11 +47,11 @@ class Statement:
         self.operations.append(Operation(kind, task, node))
 
     def discard(self) -> None:
-        """Undo everything, last first. An evicted task becomes Running, whatever it was (spec 03 §12.3)."""
+        """Undo everything, last first."""
         for operation in reversed(self.operations):
             task = operation.task
             if operation.kind == "evict":
-                task.status = "Running"
+                task.status = operation.was
                 if task.node in self.session.nodes:
                     self.session.nodes[task.node].update(task)
                 task.being_unevicted = True

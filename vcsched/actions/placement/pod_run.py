@@ -186,7 +186,8 @@ class PodRun:
     def _nominated(self, ask: Ask, task: Task, nodes: NodeSet, errors: RoleErrors | None) -> Choice | None:
         """Return the task's nominated node if it is in `nodes` and still takes the task; otherwise None.
 
-        If the node no longer takes the task, and `nodes` is the whole cluster, the pod's nomination is cleared.
+        If the node no longer takes the task, and `nodes` is the whole cluster, the pod's nomination is cleared. So is
+        one that has expired while the node's pods are still terminating.
         """
         ssn = self._ssn
         node = ssn.nodes.get(task.nominated)
@@ -194,7 +195,8 @@ class PodRun:
             rows = np.array([node.row])
             left = self._open_to_role(ask, rows, errors)
             choice = ssn.search.choose(ask, rows if left is None else left)
-            if choice is not None and (choice.idle or self._pipelines):
+            may_wait = self._pipelines and (task.job is None or ssn.steady < task.job.nominated_until)
+            if choice is not None and (choice.idle or may_wait):
                 return choice
         if nodes.rows is None and self._explains:
             ssn.part(StatusWriter).clear_nomination(task)

@@ -32,7 +32,9 @@ def bundles(session: Session, context: EvictionContext, need: Resources, names: 
     order = functools.cmp_to_key(compare)
     found = []
     for key, tasks in candidates(session, context, names).items():
-        found += split(session.jobs[key], sorted(tasks, key=lambda task: (task.priority, task.uid)))
+        found += split(
+            session.jobs[key], sorted(tasks, key=lambda task: (task.priority, task.status == "Running", task.uid))
+        )
     found.sort(key=order)
     every = [task for bundle in found for task in bundle.tasks]
     allowed = {task.uid for task in session.victims("unified_evictable", context, every)} if every else set()
@@ -58,10 +60,10 @@ def candidates(session: Session, context: EvictionContext, names: list[str]) -> 
                 continue
             if context.action == "gangpreempt":
                 same_queue = job.queue == context.job.queue
-                good = task.status in ("Bound", "Running") and same_queue and job.priority < context.job.priority
+                good = same_queue and job.priority < context.job.priority
             else:
-                good = task.status == "Running" and may_lose_to(session.queues, job.queue, context.job.queue)
-            if good:
+                good = may_lose_to(session.queues, job.queue, context.job.queue)
+            if good and task.status in ("Bound", "Running"):
                 found.setdefault(job.key, []).append(task)
     return found
 
@@ -124,8 +126,8 @@ def _compare(session: Session, context: EvictionContext, need: Resources, left: 
     if left.whole != right.whole:
         return 1 if left.whole else -1
     if context.action == "gangpreempt":
-        if left.job is not right.job:
-            return 1 if session.job_less(left.job, right.job) else -1
+        if left.job is not right.job and (order := session.first_nonzero("job_order", left.job, right.job)):
+            return -order
     elif left.job.queue != right.job.queue:
         left_queue, right_queue = session.queues[left.job.queue], session.queues[right.job.queue]
         own_queue = session.queues[context.job.queue]
@@ -134,6 +136,8 @@ def _compare(session: Session, context: EvictionContext, need: Resources, left: 
     left_gain, right_gain = efficiency(left, need), efficiency(right, need)
     if left_gain != right_gain:
         return -1 if left_gain > right_gain else 1
+    if context.action == "gangpreempt" and left.job.created != right.job.created:
+        return -1 if left.job.created > right.job.created else 1
     keys = [(b.job.key, b.tasks[0].uid if b.tasks else "", len(b.tasks)) for b in (left, right)]
     return -1 if keys[0] < keys[1] else int(keys[0] > keys[1])
 

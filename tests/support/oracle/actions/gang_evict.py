@@ -1,6 +1,8 @@
 """gangpreempt and gangreclaim: evict whole bundles so that a whole gang fits in a domain (spec 04 §9)."""
 
+from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 
 from tests.support.oracle.heap import Heap, in_order
 from tests.support.oracle.model.hypernodes import ROOT
@@ -12,7 +14,7 @@ from tests.support.oracle.search import ErrorCache, cache_enabled, choose, feasi
 from tests.support.oracle.session import Session
 from tests.support.oracle.statement import Operation, Statement
 
-from .bundles import bundles
+from .bundles import Bundle, bundles
 from .eviction import with_freed
 from .worklist import WorkList
 
@@ -71,23 +73,46 @@ def find_plan(session: Session, context: EvictionContext, queue: Queue) -> list[
     tasks = [task for _, part in lists for task in part]
     if not tasks or (context.action == "gangreclaim" and not session.may_reclaim(queue, tasks)):
         return []
-    need = total_of(task.request for task in tasks)
-    for domain in domains(session, context):
-        names = session.topology.table[domain].nodes
-        nodes = [session.nodes[name] for name in names]
-        free = Resources()
-        for node in nodes:
-            free.add(node.idle).add(node.releasing)
-        victims: list[Task] = []
+    if any(task.never_preempts for task in tasks):
+        return []
+    need, candidates = total_of(task.request for task in tasks), domains(session, context)
+    for domain in candidates:
+        if fits(need, free_in(session, domain)) and (plan := make_plan(session, context, queue, lists, [], domain)):
+            return plan
+    for domain in candidates:
+        names, free = session.topology.table[domain].nodes, free_in(session, domain)
+        taken: list[Bundle] = []
         for bundle in bundles(session, context, need, names) if names else []:
-            victims += bundle.tasks
+            taken.append(bundle)
             free = with_freed(free, bundle.tasks)
             if not fits(need, free):
                 continue
-            plan = make_plan(session, context, queue, lists, victims, domain)
-            if plan is not None:
+            if plan := least_plan(partial(make_plan, session, context, queue, lists, domain=domain), taken):
                 return plan
     return []
+
+
+def free_in(session: Session, domain: str) -> Resources:
+    free = Resources()
+    for name in session.topology.table[domain].nodes:
+        free.add(session.nodes[name].idle).add(session.nodes[name].releasing)
+    return free
+
+
+def least_plan(plan_for: Callable[[list[Task]], list[Operation] | None], taken: list[Bundle]) -> list[Operation] | None:
+    """If these bundles suffice: with the least of the last one, and if possible with no victim on an unused node."""
+    earlier, last = [task for bundle in taken[:-1] for task in bundle.tasks], taken[-1]
+    if not (plan := plan_for(earlier + last.tasks)):
+        return None
+    for count in [] if last.whole else range(1, len(last.tasks)):
+        if shorter := plan_for(earlier + last.tasks[:count]):
+            plan = shorter
+            break
+    used = {operation.node for operation in plan}
+    whole = [bundle.tasks for bundle in taken if bundle.whole and any(task.node in used for task in bundle.tasks)]
+    victims = [operation.task for operation in plan if operation.kind == "evict"]
+    near = [task for task in victims if task.node in used or any(task in tasks for tasks in whole)]
+    return (0 < len(near) < len(victims) and plan_for(near)) or plan
 
 
 def pending_lists(session: Session, job: Job) -> Lists:

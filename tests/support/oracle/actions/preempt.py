@@ -112,8 +112,7 @@ def is_eligible(session: Session, task: Task) -> bool:
     node = session.nodes.get(task.nominated_node)
     if node is None:
         return False
-    if session.mended:
-        task.filter_state = {}  # counts of now, not of an earlier action
+    task.filter_state = {}  # counts of now, not of an earlier action
     reasons = session.predicate(task, node)
     # filters refuse every node as long as no pre-filter has prepared them for the task
     is_prepared = task.pre_filtered or not session.functions("pre_predicate")

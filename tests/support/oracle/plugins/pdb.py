@@ -24,7 +24,7 @@ class DisruptionBudgets(Plugin):
                 victims.append(task)
         return victims, PERMIT
 
-    reclaimable = preemptable
+    reclaimable = unified_evictable = preemptable
 
 
 def guards(budget: Object, task: Task) -> bool:

@@ -30,12 +30,11 @@ class Predicates(Plugin):
     def open(self) -> None:
         self.on = {name: self.bool_argument(f"predicate.{name}Enable", True) for name in SWITCHED}
 
-    # ---- pre-filters: state for this task; what they skip stays skipped for the cycle (spec 06 §2.3)
+    # ---- pre-filters: state for this task, and the filters that it skips (spec 06 §2.3)
 
     def pre_predicate(self, task: Task) -> None:
         task.filter_state = {}
-        if self.session.mended:
-            task.skipped_filters = set()
+        task.skipped_filters = set()
         no_selector = not task.pod_spec.get("nodeSelector")
         if self.on["NodeAffinity"] and no_selector and upstream.required_node_affinity(task) is None:
             task.skipped_filters.add("NodeAffinity")
@@ -172,8 +171,6 @@ class Predicates(Plugin):
     # ---- events keep the pods that the filters see (spec 06 §2.5)
 
     def on_allocate(self, task: Task) -> None:
-        if task.being_unevicted and self.on["VolumeBinding"] and not self.session.mended:
-            return  # reserving anew fails for a victim without state: it stays out of sight (06 §11 no. 3)
         if task not in self.session.view[task.node]:
             self.session.view[task.node].append(task)
 

@@ -1,5 +1,6 @@
 """Applies the result of an eviction action for a job: commits the evictions and nominates the pipelined tasks."""
 
+from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.actions.eviction.search.reprieve import reprieve_victims
@@ -109,6 +110,7 @@ class EvictionCommitter:
             ssn.metrics.gang_evicted(action)
         if statement.has_evictions:
             ssn.metrics.eviction_committed(action)
+        job.nominated_until = inf
         statement.beneficiary = job.key
         statement.commit()
 

@@ -79,13 +79,13 @@ def is_too_young(ssn: Session, task: Task, evictor: Job | None) -> bool:
     return True
 
 
-def add_protection(ssn: Session, plugin: Plugin, vote: VictimFunction) -> None:
+def add_protection(ssn: Session, plugin: Plugin, vote: VictimFunction, *, in_gang_actions: bool = True) -> None:
     """Register `vote`, a plugin's function that protects pods from eviction, with all evicting actions.
 
-    Plugins in other tiers cannot overrule it.
+    Plugins in other tiers cannot overrule it. Without `in_gang_actions`, `gangpreempt` and `gangreclaim` do not ask it.
     """
     points = [ssn.preemptable, ssn.reclaimable]
-    if ssn.compat.gang_victim_scope == "protective":
+    if in_gang_actions:
         points.append(ssn.unified_evictable)
     for point in points:
         point.add(plugin, vote, VictimPolicyTraits(judges_alike=True))

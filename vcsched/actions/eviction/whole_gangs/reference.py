@@ -1,7 +1,8 @@
 """Volcano's victim search for `gangpreempt` and `gangreclaim`, which `gangVictimScope: all` selects (spec 04 §9).
 
-In each domain it adds victims in a fixed order, one bundle at a time, and takes the first plan in which all pending
-pods fit. A *bundle* is either the pods that one job can spare in the domain, or the job's other pods there.
+It first looks for a domain that needs no victims. Then, in each domain, it adds victims in a fixed order, one bundle at
+a time, takes the first plan in which all pending pods fit, and spares some victims that the plan does not need. A
+*bundle* is either the pods that one job can spare in the domain, or the job's other pods there.
 """
 
 from collections import Counter
@@ -18,6 +19,8 @@ from vcsched.actions.eviction.victims.candidates import closed_for_good
 from vcsched.actions.placement.domain_search import required_sub_jobs
 from vcsched.actions.placement.pod_run import is_pipelined, is_ready
 from vcsched.actions.placement.role_errors import RoleErrors
+from vcsched.columns.journal import EVICT
+from vcsched.conf.action_arguments import nomination_ttl_s
 from vcsched.framework import orders
 from vcsched.framework.points import EvictionContext
 from vcsched.model import podflags
@@ -29,7 +32,7 @@ from vcsched.search.summary import EPSILON
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
     from vcsched.framework.session import Session
-    from vcsched.framework.statement import Statement
+    from vcsched.framework.statement import Plan, Statement
     from vcsched.model.job import Job
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
@@ -67,26 +70,58 @@ class ReferenceGangSearch:
                 with ssn.guard(job):
                     if (statement := self._evict_for(job)) is not None:
                         outcome.commit(statement, job)
+                        job.nominated_until = ssn.steady + nomination_ttl_s(ssn.configuration.arguments_of("allocate"))
 
     def _evict_for(self, job: Job) -> Statement | None:
         ssn, pending = self._ssn, self._pending(job)
         tasks = [task for _, some in pending for task in some]
-        if not tasks or (self._reclaims and not ssn.preemptive(job.queue, tasks)):
+        if not tasks or any(task.never_preempts for task in tasks):
+            return None
+        if self._reclaims and not ssn.preemptive(job.queue, tasks):
             return None
         ssn.topology.locate(job)
-        need, table = self._total(tasks), ssn.node_table
+        plan, statement = self._plan(job, pending, self._total(tasks)), ssn.statement()
+        return statement if plan and not statement.replay(plan) else None
+
+    def _plan(self, job: Job, pending: _Pending, need: FloatArray) -> Plan:
+        """Return the evictions and placements for a job whose pending pods request `need`, or () if there are none."""
+        ssn, table = self._ssn, self._ssn.node_table
         groups = ssn.gradient_for_job(job, ROOT, "evict") or ([] if self._is_hard(job) else [[ROOT]])
+        free_in: dict[str, FloatArray] = {}
         for domain in list(dict.fromkeys([name for group in groups for name in group]))[: self._most_domains]:
             rows = self._rows(domain)
-            free = (table.idle[:, rows] + table.releasing[:, rows]).sum(axis=1)
-            victims: list[Task] = []
-            for bundle in self._bundles(EvictionContext(self._action, job, None, domain), need, rows):
-                victims += bundle.tasks
+            free_in[domain] = (table.idle[:, rows] + table.releasing[:, rows]).sum(axis=1)
+            if _covers(free_in[domain], need) and (plan := self._try(job, pending, [], domain)):
+                return plan
+        for domain, before in free_in.items():
+            taken: list[_Bundle] = []
+            free = before
+            for bundle in self._bundles(EvictionContext(self._action, job, None, domain), need, self._rows(domain)):
+                taken.append(bundle)
                 free = free + self._total(bundle.tasks)
-                is_enough = bool((free > need - EPSILON)[need > 0].all())
-                if is_enough and (statement := self._try(job, pending, victims, domain)) is not None:
-                    return statement
-        return None
+                if _covers(free, need) and (plan := self._try(job, pending, taken, domain)):
+                    return self._with_fewer(job, pending, taken, domain, plan)
+        return ()
+
+    def _with_fewer(self, job: Job, pending: _Pending, taken: list[_Bundle], domain: str, plan: Plan) -> Plan:
+        """Return a plan with fewer victims than `plan`, which evicts all bundles in `taken`, or else `plan` itself.
+
+        First the last bundle is cut short by bisection, if its pods can go singly. Then the victims on nodes that the
+        job does not use are spared, if it fits without any of them.
+        """
+        *earlier, last = taken
+        too_few, enough = 0, len(last.tasks)
+        while not last.is_whole and enough - too_few > 1:
+            middle = (too_few + enough) // 2
+            shorter = [*earlier, _Bundle(last.job, False, last.tasks[:middle])]
+            if found := self._try(job, pending, shorter, domain):
+                enough, taken, plan = middle, shorter, found
+            else:
+                too_few = middle
+        used = {op.node for op in plan if op.kind != EVICT}
+        cut = [(bundle, [task for task in bundle.tasks if task.node in used]) for bundle in taken]
+        near = [bundle if bundle.is_whole else _Bundle(bundle.job, False, tasks) for bundle, tasks in cut if tasks]
+        return (self._try(job, pending, near, domain) or plan) if near and near != taken else plan
 
     def _pending(self, job: Job) -> _Pending:
         """Return (sub-job, its pending pods) for each sub-job of a job, in placement order.
@@ -148,21 +183,24 @@ class ReferenceGangSearch:
 
     def _is_victim(self, job: Job, other: Job, task: Task) -> bool:
         may_go = (task.preemptable and podflags.is_gang_victim(other.obj)) or is_waived(task, job)
-        if other is job or other.queue is None or not may_go:
+        if other is job or other.queue is None or not may_go or task.status not in EVICTABLE:
             return False
         if self._reclaims:
-            return task.status == RUNNING and other.queue.is_reclaimable_by(job.queue)
-        return task.status in EVICTABLE and other.queue is job.queue and other.priority < job.priority
+            return other.queue.is_reclaimable_by(job.queue)
+        return other.queue is job.queue and other.priority < job.priority
 
     def _compare(self, job: Job, need: FloatArray, a: _Bundle, b: _Bundle) -> int:
         if a.is_whole != b.is_whole:
             return 1 if a.is_whole else -1
-        if not self._reclaims and a.job is not b.job:
-            return 1 if self._ssn.job_less(a.job, b.job) else -1
+        if not self._reclaims and a.job is not b.job and (order := self._ssn.job_order.compare(a.job, b.job)):
+            return 1 if order < 0 else -1
         if a.job.queue is not b.job.queue and a.job.queue and b.job.queue and job.queue:
             return -1 if orders.loses_first(self._ssn, a.job.queue, b.job.queue, job.queue) else 1
-        first = -self._efficiency(a, need), a.job.key, a.tasks[0].uid
-        return -1 if first < (-self._efficiency(b, need), b.job.key, b.tasks[0].uid) else 1
+        return -1 if self._tie_breaker(a, need) < self._tie_breaker(b, need) else 1
+
+    def _tie_breaker(self, bundle: _Bundle, need: FloatArray) -> tuple[float, float, str, str]:
+        youth = 0.0 if self._reclaims else bundle.job.created
+        return -self._efficiency(bundle, need), -youth, bundle.job.key, bundle.tasks[0].uid
 
     def _efficiency(self, bundle: _Bundle, need: FloatArray) -> float:
         """Return what evicting a bundle of victims gains, divided by what it destroys. Higher is better.
@@ -178,10 +216,11 @@ class ReferenceGangSearch:
 
     # ------------------------------------------------------------------ a plan (§9.5)
 
-    def _try(self, job: Job, pending: _Pending, victims: list[Task], domain: str) -> Statement | None:
+    def _try(self, job: Job, pending: _Pending, bundles: list[_Bundle], domain: str) -> Plan:
+        """Return the plan that evicts these bundles and places the job in the domain, or () if the job does not fit."""
         ssn, statement = self._ssn, self._ssn.statement()
         was_ready, is_placed = ssn.job_ready(job), False
-        for victim in victims:
+        for victim in [task for bundle in bundles for task in bundle.tasks]:
             statement.evict(victim, self._action)
         for sub, tasks in pending:
             groups = ssn.gradient_for_sub_job(sub, domain, "evict") if self._is_hard(job) else [[domain]]
@@ -189,15 +228,12 @@ class ReferenceGangSearch:
             if not is_placed or was_ready or ssn.job_pipelined(job):
                 break
         if is_placed and ssn.job_pipelined(job):
-            return statement
+            return statement.plan()
         statement.rollback()
-        return None
+        return ()
 
     def _pipeline(self, sub: SubJob, tasks: list[Task], domain: str, statement: Statement) -> bool:
-        """Pipeline all these pods in a domain, or none, and return whether they were pipelined.
-
-        As in Volcano, a filter's refusal is ignored if evictions could resolve it.
-        """
+        """Pipeline all these pods in a domain, or none, and return whether they were pipelined."""
         ssn, job, mark, table = self._ssn, sub.job, statement.mark(), self._ssn.node_table
         errors = RoleErrors() if RoleErrors.are_kept(ssn, "allocate") else None
         for task in tasks:
@@ -218,7 +254,7 @@ class ReferenceGangSearch:
     def _best_row(self, task: Task, rows: IntArray, errors: RoleErrors | None) -> int | None:
         search, n = self._ssn.search, self._ssn.node_table.n
         ask = search.ask(task)
-        found = search.tolerable(ask, room=True, rows=rows)
+        found = search.feasible(ask, room=True, rows=rows)
         if errors is not None and task.role:
             found = found[
                 ~errors.closed_to_role(task, np.isin(np.arange(n), rows), np.isin(np.arange(n), found))[found]
@@ -227,11 +263,15 @@ class ReferenceGangSearch:
         return search.best(ask, idle if len(idle) else found) if len(found) else None
 
 
+def _covers(free: FloatArray, need: FloatArray) -> bool:
+    return bool((free > need - EPSILON)[need > 0].all())
+
+
 def _split(job: Job, tasks: list[Task]) -> list[_Bundle]:
     """Divide a job's possible victims into at most two bundles: the pods that the job can spare, and those that its
     minimums need.
     """
-    tasks = sorted(tasks, key=lambda task: (task.priority, task.uid))
+    tasks = sorted(tasks, key=lambda task: (task.priority, task.status == RUNNING, task.uid))
     surplus = gangs.spare(job)
     if surplus < 0:
         return [_Bundle(job, False, tasks)]

@@ -20,12 +20,14 @@ from vcsched.controllers.objects import (
     is_owned_by,
     key_of,
     merge_patch,
+    name_of,
     owned_meta,
     owner_key,
     picked,
     without_empty,
 )
 from vcsched.kube.keys import REASON_SETTING_IGNORED, TASK_STAGES
+from vcsched.kube.objects.kinds import Resource
 
 
 class Waiting(Exception):
@@ -80,7 +82,8 @@ class Resources:
     async def sync_claims(self, job: Job, status: Obj) -> None:
         """Create the PersistentVolumeClaims that a vcjob defines in `spec.volumes`.
 
-        Raises `Waiting` if a claim that the vcjob refers to only by name does not exist.
+        Raises `Waiting` if a claim that the vcjob refers to only by name does not exist, or if one that it defines is
+        left over. The spec of a vcjob that was exported and created again names the claims of the earlier one.
         """
         for position, volume in enumerate(job.spec.volumes):
             name = job.claim_name(position)
@@ -88,7 +91,7 @@ class Resources:
                 continue
             if volume.volume_claim is not None:
                 claim = {"metadata": owned_meta(kinds.JOB, job.obj, name), "spec": volume.volume_claim}
-                await self._cluster.ensure(kinds.CLAIM, claim)
+                _await_leftover(job, kinds.CLAIM, (await self._cluster.ensure(kinds.CLAIM, claim))[0])
             elif await self._cluster.get(kinds.CLAIM, f"{job.namespace}/{name}") is None:
                 raise Waiting(f"pvc {name} is not found, the job will be in the Pending state until the PVC is created")
             lifecycle.set_resource(status, f"volume-pvc-{name}", name)
@@ -120,8 +123,12 @@ class Resources:
                 generated = await asyncio.to_thread(companion.generate) if companion.generate else {}
                 obj["data"] = companion.data | generated
             found, _ = await self._cluster.ensure(resource, obj)
-        if is_owned_by(found, job.obj) and not is_deleting(found):
-            if picked(found.get("data") or {}, companion.data) != companion.data:
-                await self._cluster.patch(resource, found, {"data": companion.data})
-        elif is_deleting(found) or owner_key(found, kinds.JOB) == key_of(job.obj):
-            raise Waiting(f"{resource.kind} {companion.name} of an earlier job of this name is not deleted yet")
+        _await_leftover(job, resource, found)
+        if is_owned_by(found, job.obj) and picked(found.get("data") or {}, companion.data) != companion.data:
+            await self._cluster.patch(resource, found, {"data": companion.data})
+
+
+def _await_leftover(job: Job, resource: Resource, found: Obj) -> None:
+    """Raise `Waiting` if an object is being deleted, or will be because it belongs to an earlier vcjob of this name."""
+    if is_deleting(found) or (owner_key(found, kinds.JOB) == key_of(job.obj) and not is_owned_by(found, job.obj)):
+        raise Waiting(f"{resource.kind} {name_of(found)} of an earlier job of this name is not deleted yet")

@@ -51,6 +51,16 @@ def test_a_pod_has_the_labels_and_annotations_of_volcano():
     )
 
 
+def test_a_pod_keeps_the_fields_of_its_template_that_the_controller_does_not_know():
+    spec = pod_spec(volumes=[{"name": "v", "secret": {"defaultUser": 7}}], evictionResponders=[{"name": "a.io/b"}])
+    spec["containers"][0]["volumeMounts"] = [{"name": "v", "mountPath": "/v", "bindMountOptions": ["noexec"]}]
+
+    built = build(read(task(pod=spec), plugins={"svc": []}), "w")["spec"]
+
+    assert (built["volumes"][:1], built["evictionResponders"]) == (spec["volumes"], spec["evictionResponders"])
+    assert built["containers"][0]["volumeMounts"][:1] == spec["containers"][0]["volumeMounts"]
+
+
 def test_pytorch_ranks_follow_the_master_and_hcclrank_sees_them():
     one = read(
         task("master"), task("w", 2), plugins={"hcclrank": [], "pytorch": ["--worker", "w", "-port=5"], "env": []}

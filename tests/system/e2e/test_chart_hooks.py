@@ -133,6 +133,9 @@ def test_an_upgrade_with_a_misspelt_switch_names_it_and_goes_on(release, tmp_pat
 
 
 def test_the_webhook_is_required_only_once_it_is_served_and_goes_with_the_release(release):
+    def certificate():
+        return release.plane.request("GET", f"/api/v1/namespaces/{NAME}/secrets/{NAME}-webhook")["data"]
+
     def admits():
         queue = {"apiVersion": "scheduling.volcano.sh/v1beta1", "kind": "Queue", "metadata": {"name": NAME}}
         try:
@@ -159,10 +162,12 @@ def test_the_webhook_is_required_only_once_it_is_served_and_goes_with_the_releas
         release.run(pod, [*container["command"], container["args"][0], "127.0.0.1", url.rpartition(":")[2]])
     succeeds(helm)
     wait(admits, False)  # no pod really serves it
+    first = certificate()
     helm = release.apply(scheduler_enable=False, webhook_enable=True)
     release.pass_image_check("controller", helm)
     succeeds(helm)
     assert policies() == {"Fail"}
+    assert certificate() == first
 
     succeeds(release.helm("uninstall", NAME))
     wait(admits)

@@ -35,6 +35,43 @@ def test_evictions_use_no_retry_and_keep_the_group_but_a_crash_then_counts(user)
     assert user.until("Failed")["retryCount"] == 1
 
 
+@pytest.mark.parametrize("action", ["RestartJob", "RestartTask", "RestartPod"])
+@pytest.mark.parametrize("event", ["PodEvicted", "PodFailed"])
+def test_a_preempted_pod_that_fails_before_its_deletion_restarts_in_the_last_run(user, event, action):
+    pods = user.start(job(task(replicas=2), task("other"), policies=[on(event, action)], maxRetry=1))
+
+    disrupt(user, "j-w-1", phase="Failed")
+
+    replaced(user, pods, *{"RestartJob": pods, "RestartTask": ["j-w-0", "j-w-1"], "RestartPod": ["j-w-1"]}[action])
+    user.run()
+    assert "retryCount" not in user.status()
+
+
+@pytest.mark.parametrize(("is_preempted", "retries"), [(True, None), (False, 1)])
+def test_only_a_preemption_makes_the_loss_of_a_pod_that_has_not_started_free(user, is_preempted, retries):
+    user.create(job(task(replicas=2), policies=RESTART))
+    user.admit()
+    wait(lambda: user.status().get("pending"), 2)
+    pods = user.pods()
+
+    if is_preempted:
+        disrupt(user, "j-w-1")
+    user.delete(kinds.POD, "j-w-1")
+
+    wait(lambda: user.status().get("version"), 1)
+    assert not user.run().items() & pods.items()
+    assert user.status().get("retryCount") == retries
+
+
+def test_a_policy_that_aborts_on_an_eviction_also_does_so_on_a_preemption(user):
+    user.start(job(task(replicas=2), policies=[on("PodEvicted", "AbortJob")]))
+
+    disrupt(user, "j-w-1")
+    user.delete(kinds.POD, "j-w-1")
+
+    assert "retryCount" not in user.until("Aborted")
+
+
 def test_a_peer_that_fails_after_the_evicted_pod_was_replaced_uses_no_retry(user):
     pods = user.start(job(task(replicas=2), policies=[on("PodFailed", "RestartJob")], maxRetry=1))
     disrupt(user, "j-w-1")

@@ -292,6 +292,25 @@ def test_the_api_server_accepts_what_every_plugin_makes(user):
     assert user.field(kinds.POD, "j-worker-0", "spec", "dnsPolicy") == "ClusterFirstWithHostNet"
 
 
+def test_pod_fields_that_no_crd_lists_stay_in_every_kind_of_template(user):
+    volume = {"name": "v", "emptyDir": {"mode": 0o700}}
+    pod = pod_spec(volumes=[volume], evictionResponders=[{"name": "example.com/save", "priority": 1}])
+    pod["containers"][0]["volumeMounts"] = [{"name": "v", "mountPath": "/v", "bindMountOptions": ["noexec"]}]
+    spec = job(task(pod=pod))["spec"]
+    patched = obj(kinds.JOB_FLOW, "f", {"flows": [{"name": "t", "patch": {"jobSpec": spec}}]})
+
+    user.create(job(task(pod=pod)), fieldValidation="Strict")
+    user.create(cron(jobTemplate={"spec": spec}, suspend=True), fieldValidation="Strict")
+    user.create(obj(kinds.JOB_TEMPLATE, "t", spec), fieldValidation="Strict")
+    user.create(patched, fieldValidation="Strict")
+
+    specs = [user.field(kinds.CRON_JOB, "c", "spec", "jobTemplate", "spec")]
+    for name in "j", "f-t":
+        user.run(name)
+        specs.append(user.field(kinds.JOB, name, "spec"))
+    assert [each["tasks"][0]["template"]["spec"] for each in specs] == [pod] * 3
+
+
 def test_an_object_of_another_owner_is_neither_changed_nor_deleted(user):
     user.create(obj(kinds.CONFIG_MAP, "j-svc") | {"data": {"mine": "1"}})
     user.start(job(plugins={"svc": []}))

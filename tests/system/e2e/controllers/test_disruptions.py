@@ -199,8 +199,9 @@ def test_the_peer_of_a_disrupted_pod_of_a_submitted_job_is_excused_and_loses_its
         user.create(obj(kinds.POD, name, pod_spec(nodeName="n", schedulerName="volcano"), **meta))
     wait(lambda: list(map(verdict, "ab")), [(["Unknown"], "5")] * 2)
 
+    disrupt(user, "a")
+    crash(user, "b")  # before the disrupted pod has ended, which would restart the gang
     disrupt(user, "a", phase="Failed")
-    crash(user, "b")
 
     wait(lambda: list(map(verdict, "ab")), [(["False"], "0")] * 2)
     assert "uses no retry" in user.event("PeerDisrupted")

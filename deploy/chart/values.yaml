@@ -72,7 +72,7 @@ custom:
   scheduler_plugins_configmap: "" # a ConfigMap of *.py files, mounted at scheduler_plugins_dir
   scheduler_extra_args: []
   scheduler_extra_rules: [] # RBAC rules for the kinds that custom plugins read
-  ignored_provisioners: ~
+  ignored_provisioners: ~ # has no effect: CSINodes decide the limits of volumes
 
   controller_enabled_controllers: "*" # such as "*,-podgroup" or "job,queue"; the role follows
   controller_disabled_job_plugins: [] # without ssh the role has no access to Secrets

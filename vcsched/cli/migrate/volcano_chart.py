@@ -20,7 +20,7 @@ CARRIED_OVER = frozenset((
     *(f"default_{key}" for key in (*_OF_PODS, "csc")),
     *(f"{component}_{key}" for component in ("scheduler", "controller") for key in _OF_BOTH),
     "admission_root_queue_protection_enable", "namespace_queue_enable",
-    "common_labels", "controller_config_override", "controller_worker_threads", "ignored_provisioners",
+    "common_labels", "controller_config_override", "controller_worker_threads",
     "scheduler_feature_gates", "scheduler_name", "scheduler_pprof_enable", "scheduler_schedule_period",
 ))  # fmt: skip
 """The keys under `custom` in Volcano's chart that mean the same in vcsched's chart.

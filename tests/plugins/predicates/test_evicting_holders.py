@@ -138,7 +138,8 @@ def cases(conflicts, actions):
 
 def is_seen_by_reference(conflict, action):
     """Return whether Volcano's search asks the filter of `conflict` again after it has taken a victim."""
-    return conflict in (device, part_of_device) or (action == "preempt" and conflict in (attachment, disk, host_port))
+    counted_once = (anti_affinity, spread, *[single_pod_claim] * (action in ("preempt", "reclaim")))
+    return action == "topology-aware" or conflict not in counted_once
 
 
 @pytest.mark.parametrize(("conflict", "action", "profile"), cases(CONFLICTS, ACTIONS))

@@ -51,19 +51,20 @@ def may_hold(ssn: Session, queue: Queue, task: Task) -> bool:
     )
 
 
-def fit_test(ssn: Session, ask: Ask, node: Node, queue: Queue) -> Test:
+def fit_test(ssn: Session, ask: Ask, node: Node, queue: Queue | None) -> Test:
     """Return a function that checks whether the task could be pipelined on a node: resources, queue limits and filters.
 
     The function reads the current cluster state on each call, so it can be called again after each eviction. With the
     switch `evictUnchecked`, it imitates Volcano, which ignores how evictions change pod affinity and spread
-    constraints. These filters then keep the answer that they gave when `fit_test` was called.
+    constraints. These filters then keep the answer that they gave when `fit_test` was called. Without a `queue`, no
+    limit is checked.
     """
     search, task, row = ssn.search, ask.task, node.row
     frozen = not ssn.eviction_policy.asks_filters
     refused = frozen and search.pods_refuse(ask, row)
 
     def fits() -> bool:
-        if refused or not has_room(ssn, task, node) or not may_hold(ssn, queue, task):
+        if refused or not has_room(ssn, task, node) or (queue is not None and not may_hold(ssn, queue, task)):
             return False
         return not search.reasons_at(ask, row, room=False, skip_pods=frozen)
 

@@ -64,11 +64,11 @@ def reclaim_task(session: Session, job: Job, task: Task, parent: Statement) -> b
             continue
         statement, room = Statement(session), node.future_idle()
         heap = session.victim_heap(task, victims)
-        while heap and not fits(task.request, room):
+        while heap and not (fits(task.request, room) and not session.predicate(task, node)):
             victim = heap.pop()
             statement.evict(victim)
             room.add(victim.request)
-        if fits(task.request, room):
+        if fits(task.request, room) and not session.predicate(task, node):
             statement.pipeline(task, name)
             parent.absorb(statement)
             return True

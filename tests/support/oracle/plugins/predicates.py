@@ -188,6 +188,7 @@ class Predicates(Plugin):
         self._simulate(task, other, node, -1)
 
     def _simulate(self, task: Task, other: Task, node: Node, change: int) -> None:
+        task.filter_state["gone"] = (task.filter_state.get("gone") or set()) ^ {other.uid}
         if "InterPodAffinity" in task.skipped_filters or not self.on["PodAffinity"]:
             return
         state, labels = task.filter_state, node.labels
@@ -203,12 +204,18 @@ class Predicates(Plugin):
                 count_pair(state["unwanted"], labels, term["topologyKey"], change)
 
     def simulate_predicate(self, task: Task, node: Node) -> Reasons:
-        return self._pod_affinity(task, node)
+        view, spread = self.session.view[node.name], task.filter_state.get("spread")
+        self.session.view[node.name] = [pod for pod in view if pod.uid not in (task.filter_state.get("gone") or ())]
+        if self.on["PodTopologySpread"]:
+            self._count_spread(task)
+        reasons = self._ports(task, node) + self._pod_affinity(task, node) + self._spread(task, node)
+        self.session.view[node.name], task.filter_state["spread"] = view, spread
+        return reasons
 
 
 def saved_state(task: Task) -> dict[str, Any]:
     """A copy of the counts that a simulation changes."""
-    return copy.deepcopy({name: task.filter_state.get(name) for name in ("existing", "wanted", "unwanted")})
+    return copy.deepcopy({name: task.filter_state.get(name) for name in ("existing", "wanted", "unwanted", "gone")})
 
 
 def count_pair(counts: Counts, labels: dict[str, str], key: str, change: int = 1) -> None:

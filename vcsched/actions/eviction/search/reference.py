@@ -5,7 +5,6 @@ says which switch selects which of Volcano's rules.
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from functools import partial
 from typing import TYPE_CHECKING, ClassVar, override
 
 import numpy as np
@@ -202,7 +201,7 @@ class ReferencePreempt(_Reference):
         With the switch `evictUnchecked`, this imitates Volcano, which simulates the evictions on a copy of the node:
 
         - The order of the victims is fixed before the first is evicted.
-        - Only the filters that support such a simulation are asked.
+        - The filters are asked only if a plugin supports such a simulation.
         - The victims are returned even if the task's queue is still at its limit without them.
         """
         ssn, ask = ctx.ssn, ctx.ask
@@ -210,10 +209,18 @@ class ReferencePreempt(_Reference):
         if ssn.eviction_policy.asks_filters:
             fits = fit_test(ssn, ask, node, ask.queue)
             return reprieve(ctx, trial, evict_until(ctx, trial, in_order(ctx, allowed), fits) or [], fits)
-        refused = not ssn.simulate_remove_task and ssn.simulate_predicate(ask, node) is not None
+
+        def is_refused() -> bool:
+            if not ssn.simulate_predicate:
+                return False
+            return ssn.simulate_predicate(ask, node) is not None or bool(
+                ssn.search.reasons_at(ask, node.row, room=False)
+            )
+
+        stays_refused = not ssn.simulate_remove_task and is_refused()
 
         def filters_pass() -> bool:
-            return not refused and ssn.simulate_predicate(ask, node) is None
+            return not (stays_refused or is_refused())
 
         def enough() -> bool:
             return ssn.simulate_allocatable(ask.queue, ask.task) and has_room(ssn, ask.task, node) and filters_pass()
@@ -276,7 +283,7 @@ class ReferenceReclaim(_Reference):
     """Volcano's search for `reclaim`. Either of two compatibility switches selects it:
 
     - `reclaimNodeOrder: rotating` takes the first node on which enough pods may be evicted, instead of the cheapest.
-    - `evictUnchecked` evicts even if a free node exists, checks only resource amounts after the evictions, and does not
+    - `evictUnchecked` evicts even if a free node exists, checks no queue limit after the evictions, and does not
       spare unnecessary victims.
     """
 
@@ -328,7 +335,7 @@ class ReferenceReclaim(_Reference):
     ) -> Eviction | None:
         if self.reprieves() or limit is not None:
             return super().on_node(ctx, node, allowed, parent, limit)
-        return self._without_reprieve(ctx, node, allowed, parent, partial(has_room, self.ssn, ctx.ask.task, node))
+        return self._without_reprieve(ctx, node, allowed, parent, fit_test(self.ssn, ctx.ask, node, None))
 
     @override
     def _settle(self, statement: Statement, job: Job) -> None:

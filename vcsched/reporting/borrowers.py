@@ -88,6 +88,10 @@ class Borrowers:
         facts = {"units": units(name), "used": human(name, used), "share": human(name, share)}
         return [messages.WOULD_BORROW(queue=queue.name, total=human(name, used + amount), **facts)]
 
+    def are_within_reach(self, queue: Queue, name: str, amount: float) -> bool:
+        """Return whether `queue` may reclaim from any of the queues that `notes` names."""
+        return any(other.is_reclaimable_by(queue) for other in self._owing(queue, name, amount) or ())
+
     def notes(self, queue: Queue, name: str, amount: float, kinds: Sequence[PodKind] = ()) -> list[Why]:
         """Return notes that say which queues have borrowed the share of `queue`, and what prevents reclaiming it.
 

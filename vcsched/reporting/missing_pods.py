@@ -13,12 +13,13 @@ from vcsched.model.status import FAILED, RELEASING
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.recovery import RELEASED
-from vcsched.model.waiting.words import named
+from vcsched.model.waiting.words import counted, named
 from vcsched.policies.node_health.stranded import StrandedPods
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.model.job import Job
+    from vcsched.model.subjob import SubJob
 
 
 def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
@@ -38,6 +39,8 @@ def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
         return messages.PODS_MISSING(
             pods=pods, minimum=needed_pods(cache.cluster_state, job), part="the gang", advice=_advice(job)
         )
+    if job.policies and (why := _of_sub_groups(job)):
+        return why
     if job.invalid is None:
         return None
     for role, minimum in job.role_minimum.items():
@@ -45,6 +48,33 @@ def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
         if pods < minimum:
             return messages.PODS_MISSING(pods=pods, minimum=minimum, part=f"role {role}", advice=_advice(job))
     return Why(codes.INCOMPLETE, job.invalid.message)
+
+
+def _of_sub_groups(job: Job) -> Why | None:
+    """Return a reason if a job's pending pods cannot start because its sub-groups are too few or too small."""
+    if job.restored or not job.pending:  # pods that succeeded before a restart may belong to any sub-group
+        return None
+    existing = [sub for sub in job.subjobs.values() if sub.policy and (sub.tasks or sub.collected)]
+    small = {sub for sub in existing if readiness.valid(sub.counts) < sub.min_available}
+    for policy, minimum in job.group_minimums().items():
+        own = [sub for sub in existing if sub.policy == policy]
+        if len(own) < minimum:
+            return Why(
+                codes.INCOMPLETE,
+                f"subGroupPolicy {policy} finds {counted(len(own), 'sub-group')}, and minSubGroups is {minimum}; "
+                "check its labelSelector and matchLabelKeys",
+            )
+        if len(own) - len(lacking := [sub for sub in own if sub in small]) < minimum:
+            return _too_small(job, lacking[0])
+    stuck = [task.subjob for task in job.pending.values() if task.subjob in small] if small else []
+    is_needed = len(stuck) == len(job.pending) or readiness.valid(job.counts) - len(stuck) < job.min_available
+    return _too_small(job, stuck[0]) if stuck and is_needed and stuck[0] is not None else None
+
+
+def _too_small(job: Job, sub: SubJob) -> Why:
+    part = f"sub-group {sub.key.removeprefix(f'{job.key}/').removesuffix('-')}"
+    advice = f"{_advice(job)}, or lower subGroupSize" if job.derived is None else _advice(job)
+    return messages.PODS_MISSING(pods=readiness.valid(sub.counts), minimum=sub.min_available, part=part, advice=advice)
 
 
 def _advice(job: Job) -> str:

@@ -151,9 +151,8 @@ class Diagnoser:
             amount, shared = demand.needs.amounts.get(name, 0.0), demand.needs.share_name(name)
             notes += self.borrowers.notes(queue, shared, amount, demand.kinds)
             is_deferred = demand.job.deferral is not None and demand.job.deferral.holds(self._cache.clock())
-            if (
-                notes and notes[-1].message is messages.BORROWED and not (is_deferred or is_paused)
-            ):  # nothing else says why
+            is_unexplained = bool(notes) and notes[-1].message is messages.BORROWED and not (is_deferred or is_paused)
+            if is_unexplained and self.borrowers.are_within_reach(queue, shared, amount):
                 notes.append(messages.NO_VICTIMS())
             if name in costliest_first(demand.needs.amounts)[:1]:
                 notes += self.borrowers.beyond_share(queue, shared, amount)

@@ -5,6 +5,7 @@ import pytest
 from tests.support.answers.explaining import ask
 from tests.support.harness import SessionWorld
 from tests.support.plugins.reserving import START
+from vcsched.model.waiting import messages
 
 CONF = """
 actions: "enqueue, allocate, {action}, backfill"
@@ -106,6 +107,7 @@ def test_explain_names_the_parent_and_the_job_reclaims_once_that_is_reclaimable(
     world.gang("owner", queue="outside", cpu=1, phase="Inqueue")
     world.session(2)
     assert "lab is not reclaimable" in world.why("owner")
+    assert messages.NO_VICTIMS.sentence not in str(ask(world, "podgroup", "default/owner"))
     assert "below queue lab" in str(ask(world, "podgroup", "default/owner"))
 
     world.get("Queue", "lab")["spec"]["reclaimable"] = True

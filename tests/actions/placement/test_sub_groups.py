@@ -17,7 +17,7 @@ def test_a_group_whose_last_pod_is_gone_does_not_count(world: SessionWorld) -> N
     world.session()
 
     assert world.bound("pair") == 0
-    assert "Not enough valid subGroups" in world.why("pair")
+    assert "finds 1 sub-group, and minSubGroups is 2" in world.why("pair")
 
 
 def test_a_topology_that_is_taken_off_a_group_is_gone_from_its_sub_group(world: SessionWorld) -> None:

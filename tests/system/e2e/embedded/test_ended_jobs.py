@@ -12,9 +12,9 @@ from tests.support.e2e.controllers import wait
 from tests.support.e2e.installation import as_installed
 from tests.support.history.process import History
 from tests.support.workloads.operators import made, pod, template
-from vcsched.cli import cancel
 from vcsched.cli.main import main
 from vcsched.client import Client
+from vcsched.client.workloads import cancellation
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World
@@ -40,7 +40,7 @@ def site(tmp_path):
 
 
 def test_the_timeline_says_who_cancelled_a_job_and_why(site, monkeypatch):
-    monkeypatch.setattr(cancel, "user_of", lambda _: "ada")  # the embedded API server knows no users
+    monkeypatch.setattr(cancellation, "user_of", lambda _: "ada")  # the embedded API server knows no users
     with site.scheduler() as daemon:
         client = Client(kubeconfig=site.config, daemon=daemon.healthz)
         job = client.submit(image="a", name="train")

@@ -18,8 +18,8 @@ _WORKER = "worker"
 _WORKERS: Mapping[str, Value] = {"worker": "", "workers": ""}
 _ROLES: Mapping[str, Value] = {"master": "master", **_WORKERS}
 _ACCELERATORS = frozenset((
-    "amd.com/gpu", "cambricon.com/mlu", "dcu.com/gpu", "metax-tech.com/gpu", "nvidia.com/gpu",
-    *(f"huawei.com/Ascend{model}" for model in ("310", "310P", "910", "910B")),
+    "amd.com/gpu", "cambricon.com/mlu", "dcu.com/gpu", "metax-tech.com/gpu", keys.NVIDIA_GPU,
+    *(f"{keys.ASCEND_PREFIX}{model}" for model in ("310", "310P", "910", "910B")),
 ))  # fmt: skip
 
 _WAIT_FOR_MASTER = """end=`date +%s`; end=`expr "$end" + "$3"`

@@ -49,7 +49,7 @@ class Cluster:
         return None
 
     def may(self, **attributes: str) -> bool:
-        """Return whether the user has a right, current as the `resourceAttributes` of an access review."""
+        """Return whether the user has a right, given as the `resourceAttributes` of an access review."""
         review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview"}
         path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
         answer = self.request("POST", path, review | {"spec": {"resourceAttributes": attributes}})

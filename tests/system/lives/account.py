@@ -19,8 +19,8 @@ class Time:
         self.warned_at = self.stopped_at = None
         self.is_on_node = False
 
-    def follow(self, default_s, max_s, asked_s, has_pods):
-        """Apply the queue's settings and the user's present request."""
+    def follow(self, default_s, max_s, asked_s, has_pods, clock_off_s):
+        """Apply the queue's settings and the user's present request. A wrong clock may lengthen a new limit."""
         if default_s == inf:
             self.least_s = self.most_s = inf
             self.asked_s, self.warned_at = 0.0, None
@@ -30,7 +30,9 @@ class Time:
             least_s, most_s = (min(max_s, max(default_s, each)) for each in (self.asked_s, self.ever_asked_s))
             notice_s = 0.0 if self.least_s == inf else HOUR  # a waiting job gets only the new limit
             before_s, self.least_s = self.least_s, self._applied(self.least_s, least_s, notice_s)
-            self.most_s = self._applied(self.most_s, most_s, HOUR)
+            earlier_s, self.most_s = self.most_s, self._applied(self.most_s, most_s, HOUR)
+            if self.used_s and self.most_s < earlier_s:
+                self.excused_s += min(abs(clock_off_s), earlier_s - self.most_s)
             if self.least_s > before_s + self.excused_s + SLACK_S:
                 self.warned_at = None
 
@@ -68,7 +70,8 @@ class Account:
                 time = self.times.setdefault(job, Time())
                 time.is_on_node, has_pods = bool(job.placed), bool(job.placed or job.pending)
                 if time.stopped_at is None:
-                    time.follow(*self._limits(job.team), self.asked.get(job.array or job.name, 0.0), has_pods)
+                    asked_s = self.asked.get(job.array or job.name, 0.0)
+                    time.follow(*self._limits(job.team), asked_s, has_pods, self._cluster.clock_off_s)
 
     def excuse(self, seconds):
         for time in self.times.values():
@@ -119,6 +122,7 @@ class Account:
         for job, time in self.times.items():
             if job.placed and not any(pod.condition(RUN_TIME).get("status") == "True" for pod in job.placed):
                 time.most_s = max(time.most_s, time.used_s + max(time.most_s, HOUR))  # its limit counts as a new one
+                time.excused_s += max(0, self._cluster.clock_off_s)
 
     def _pod_changed(self, pod, old):
         self.update()

@@ -10,13 +10,17 @@ from tests.system.lives.cluster import FaultyCluster
 from tests.system.lives.interfaces import Interfaces
 from tests.system.lives.life import Life
 from tests.system.lives.operators import KINDS
-from tests.system.week.clock import MINUTE
+from tests.system.week.clock import HOUR, MINUTE
 
 pytestmark = pytest.mark.slow
 
 
 def check(life):
     assert life.account.faults == [], "\n".join([*life.story, *life.account.faults])
+
+
+def _refuse_the_ledger(method, path):
+    return 503 * (method != "GET" and "/configmaps" in path)
 
 
 @pytest.mark.seeded
@@ -50,6 +54,49 @@ def test_a_limit_that_is_removed_while_a_new_scheduler_lacks_the_queues_is_new_w
             cluster.restart_scheduler()
         life.wait(10 * MINUTE)
         life.set_limit("lab", "default", "30m")
+        life.wait(55 * MINUTE)
+        assert life.account.ended == []
+        life.wait(10 * MINUTE)
+
+    check(life)
+    assert life.account.ended == [job]
+
+
+@pytest.mark.parametrize("before", [None, "1d"])
+def test_a_limit_that_is_set_under_a_slow_clock_keeps_its_notice_when_the_clock_is_put_right(before, monkeypatch):
+    with closing(FaultyCluster(0, monkeypatch)) as cluster:
+        life = Life(cluster)
+        cluster.refused = _refuse_the_ledger
+        life.set_limit("lab", "default", before)
+        job = life.submit("Job", "a")
+        life.wait(40 * MINUTE)
+        life.set_clock(-3 * HOUR)
+        cluster.restart_scheduler()
+        life.set_limit("lab", "default", "30m")
+        life.wait(5 * MINUTE)
+        life.set_clock(0)
+        cluster.restart_scheduler()
+        life.wait(50 * MINUTE)
+        assert life.account.ended == []
+        life.wait(10 * MINUTE)
+
+    check(life)
+    assert life.account.ended == [job]
+
+
+def test_the_stored_time_of_a_removed_limit_does_not_count_against_a_new_one(monkeypatch):
+    with closing(FaultyCluster(0, monkeypatch)) as cluster:
+        life = Life(cluster)
+        life.set_limit("lab", "default", "2h")
+        job = life.submit("Job", "a")
+        life.wait(50 * MINUTE)
+        cluster.refused = _refuse_the_ledger
+        life.set_limit("lab", "default", None)
+        life.evict(job)
+        life.wait(5 * MINUTE)
+        life.set_limit("lab", "default", "1h")
+        life.wait(2 * MINUTE)
+        cluster.restart_scheduler()
         life.wait(55 * MINUTE)
         assert life.account.ended == []
         life.wait(10 * MINUTE)

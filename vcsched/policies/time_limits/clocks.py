@@ -104,14 +104,18 @@ class Clock:
         self.is_stopped = any(stop_reason(task.pod) == REASON_TIME_LIMIT for task in self.tasks)
 
     def restore(self, saved: Saved, steady: float) -> None:
-        """Add what the ledger knows, unless a pod shows that the limit was removed since."""
+        """Add what the ledger knows, unless a pod shows that the limit was removed since.
+
+        Its used time counts only against its own limit. A pod's other limit may be new, and count from a later start.
+        """
         if self._is_recorded and self.allowed_s == inf:
             return
-        self._earlier_s += max(0.0, saved.used_s - self.used_s(steady))
         self.asked_s = max(self.asked_s, saved.asked_s)
         self.is_stopped = self.is_stopped or saved.is_stopped
         if not self._is_recorded:
             self.allowed_s, self.is_warned = saved.allowed_s, saved.is_warned
+        if self.allowed_s == saved.allowed_s:
+            self._earlier_s += max(0.0, saved.used_s - self.used_s(steady))
 
     def saved(self, steady: float) -> Saved:
         return Saved(int(self.used_s(steady)), self.allowed_s, self.asked_s, self.is_warned, self.is_stopped)
@@ -123,14 +127,15 @@ class Clock:
         elif self._since is None:
             self._since = steady
 
-    def apply(self, limit_s: float, steady: float) -> bool:
-        """Apply the time limit `limit_s`. Return whether that takes time from a job that has started.
+    def apply(self, limit_s: float, tasks: list[Task], now: Now) -> bool:
+        """Apply the time limit `limit_s` to the live pods `tasks`. Return whether that takes time from a started job.
 
         For such a job, a new or lowered limit counts from now, and leaves it at least `NOTICE_S`. But it never lets the
-        job go on longer than the previous limit did.
+        job go on longer than the previous limit did. It counts from the pods' greater age (see `Now`).
         """
-        before_s = self.allowed_s
-        most_s = self.used_s(steady) + max(limit_s, NOTICE_S) if self.has_started else limit_s
+        before_s, most_s = self.allowed_s, limit_s
+        if self.has_started and limit_s < before_s:
+            most_s = max(self.used_s(now.steady), *map(now.most_age_s, tasks)) + max(limit_s, NOTICE_S)
         self.allowed_s = round(max(limit_s, min(before_s, most_s)), 0)
         self.is_warned = self.is_warned and self.allowed_s == before_s
         return self.has_started and self.allowed_s < before_s

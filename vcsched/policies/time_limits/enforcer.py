@@ -62,7 +62,7 @@ class Enforcer:
         limit_s = terms.limit_s(clock.asked_s, has_deadline=has_deadline)
         if self._cache.options.is_live and self._ledger.unknown and clock.has_started and clock.allowed_s < inf:
             limit_s = max(limit_s, clock.allowed_s)  # the ledger may know of an earlier request
-        is_cut, task = clock.apply(limit_s, now.steady), next((each for each in tasks if not each.is_placeholder), None)
+        is_cut, task = clock.apply(limit_s, tasks, now), next((each for each in tasks if not each.is_placeholder), None)
         if task is None or not self._cache.options.is_live:
             return
         if is_cut:

@@ -60,6 +60,11 @@ def restart_schedulers():
     kubectl("delete", "pods", *map(name_of, schedulers()), namespace=SYSTEM)
 
 
+def run_controllers(replicas: int) -> None:
+    kubectl("scale", "deployment/vcsched-controllers", f"--replicas={replicas}", namespace=SYSTEM)
+    wait(lambda: len(get("pods", "-l", "app.kubernetes.io/component=controllers", namespace=SYSTEM)) == replicas)
+
+
 def is_undisturbed(service):
     """Return whether the pod from `serving` is still the Deployment's only one, with the same status."""
     return [(name_of(pod), pod["status"]) for pod in live("app=service")] == [(name_of(service), service["status"])]

@@ -6,9 +6,9 @@ import time
 import pytest
 import yaml
 
-from tests.system.cluster.company import is_undisturbed, make_tree, restart_schedulers, serving
+from tests.system.cluster.company import is_undisturbed, make_tree, restart_schedulers, run_controllers, serving
 from tests.system.cluster.helm import helm, install
-from tests.system.cluster.kubectl import JOBS, ROOT, SYSTEM, apply, container, get, has, kubectl, name_of, running, wait
+from tests.system.cluster.kubectl import JOBS, ROOT, apply, container, get, has, kubectl, name_of, running, wait
 
 SAVES = """
 import signal, sys, time
@@ -35,11 +35,6 @@ def service(installed):
 def ready() -> set[str]:
     """Return the running pods whose program handles SIGTERM."""
     return {name for name in map(name_of, running("train")) if "ready" in kubectl("logs", name, ok=False)}
-
-
-def run_controllers(replicas: int) -> None:
-    kubectl("scale", "deployment/vcsched-controllers", f"--replicas={replicas}", namespace=SYSTEM)
-    wait(lambda: len(get("pods", "-l", "app.kubernetes.io/component=controllers", namespace=SYSTEM)) == replicas)
 
 
 @pytest.mark.parametrize("are_controllers_down", [False, True])

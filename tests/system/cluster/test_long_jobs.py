@@ -3,11 +3,12 @@
 # ruff: noqa: F811
 
 import re
+import time
 from pathlib import Path
 
 import pytest
 
-from tests.system.cluster.company import restart_schedulers
+from tests.system.cluster.company import is_undisturbed, make_tree, restart_schedulers, run_controllers, serving
 from tests.system.cluster.kubectl import apply, get, kubectl, name_of, running, wait
 from tests.system.cluster.own_nodes import shared
 from tests.system.cluster.users import (
@@ -105,3 +106,26 @@ def test_without_a_volume_the_history_has_the_last_lines(user):
     wait(lambda: not get("pods"))
 
     wait(lambda: user.run("logs gone").stdout.startswith("[0] up\n"), 60)
+
+
+def test_a_further_run_starts_once_in_a_tree_beside_a_service_after_the_controllers_were_down(user, folder):
+    make_tree()
+    script = (
+        '#!/bin/bash\n#SBATCH -N2\necho "run ${SLURM_RESTART_COUNT:-0}" >>runs\n'
+        'until [ -e go ]; do sleep 1; done; srun hostname\n[ "$SLURM_RESTART_COUNT" = 1 ] || sbatch "$0"\n'
+    )
+    with serving() as service:
+        assert user.run(f"submit {POD} {folder} -q training --name long -", given=script).returncode == 0
+        wait(Path("runs").exists)
+        run_controllers(0)
+        Path("go").touch()
+        wait(lambda: len(running("long")) < 2)
+        restart_schedulers()
+        time.sleep(10)
+        assert user.run("wait long --timeout 5s").returncode != 0
+        run_controllers(1)
+
+        done = user.run("wait long --timeout 5m")
+
+        assert (done.returncode, Path("runs").read_text()) == (0, "run 0\nrun 1\n"), done
+        assert is_undisturbed(service)

@@ -147,6 +147,12 @@ class BetweenJobs(VictimRules):
         return is_rival and _may_be_evicted(victim, preemptor)
 
     @override
+    def may_end_hold(self, task: Task, held: Task) -> bool:
+        job, holder = task.job, held.job
+        is_rival = job is not None and holder is not None and holder.queue is job.queue
+        return is_rival and held.preemptable and _is_lower(held, task)
+
+    @override
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
         assert ask.queue is not None
         if may_hold(self.ssn, ask.queue, ask.task):

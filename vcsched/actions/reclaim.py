@@ -21,7 +21,7 @@ from vcsched.actions.eviction.search.victim_search import VictimSearch
 from vcsched.actions.eviction.victims.candidates import PreemptionContext
 from vcsched.actions.eviction.victims.limits import LimitVictims
 from vcsched.actions.eviction.victims.over_share import OverShare
-from vcsched.actions.eviction.victims.shares import is_claimed_back, may_take, predictors, under_limit
+from vcsched.actions.eviction.victims.shares import is_claimed_back, may_take, predictors, share_lets_go, under_limit
 from vcsched.actions.eviction.whole_gangs.own_types import OwnTypes
 from vcsched.conf.action_arguments import patience_s
 from vcsched.framework.orders import queue_of_queues
@@ -245,6 +245,17 @@ class BetweenQueues(VictimRules):
         if not self._avoids_cycles or (self._predictors and len(eviction.victims) == 1):
             return None
         return next((victim for victim in eviction.victims if is_claimed_back(self.ssn, ctx.ask.task, victim)), None)
+
+    @override
+    def may_end_hold(self, task: Task, held: Task) -> bool:
+        """Return whether the held pod's job borrows, or has crashed on the nodes that were freed for it."""
+        ssn, job, holder = self.ssn, task.job, held.job
+        if job is None or holder is None or (home := holder.queue) is None or not ssn.queue_shares.allow_borrowing:
+            return False
+        if not (home.reclaimable if home is job.queue else home.is_reclaimable_by(job.queue)):
+            return False
+        is_crashing = holder.has_crashed and holder.freed_until > ssn.steady and ssn.expects_pods(holder)
+        return is_crashing or (home is not job.queue and share_lets_go(ssn, task, held))
 
     @override
     def revise(self, job: Job, statement: Statement) -> None:

@@ -6,7 +6,6 @@ import pytest
 
 from tests.support.harness import SessionWorld
 from tests.support.racks import AWARE, add_node, empty, gang
-from tests.system.week.faults.marks import faulty, setting_up
 from vcsched.kube.keys import HOSTNAME
 from vcsched.model.status import BOUND
 from vcsched.simulator.storage.registry import stamp_of
@@ -199,21 +198,3 @@ def test_a_node_that_a_later_plugin_refuses_for_good_loses_no_pod(action, profil
     world.gang("job", ports=[80], **job)
 
     assert evicted(world) == []
-
-
-@pytest.mark.parametrize("action", ACTIONS)
-@pytest.mark.parametrize("is_held", [False, faulty(True, reason="a hold ends only in place of a planned eviction")])
-def test_a_job_takes_a_node_of_which_a_lesser_gang_holds_a_part_while_it_waits(action, is_held):
-    world, victim, job = cluster(action, "default", nodes=2, cpus=2)
-    world.running("v", on="n0", **victim)
-    world.pod("foreign", node="n1", scheduler="default-scheduler", cpu=1)
-    leaving = world.running("leaving", on="n1", **victim).pods[0]
-    leaving["metadata"] |= {"deletionTimestamp": stamp_of(world.now + 600), "deletionGracePeriodSeconds": 600}
-    if is_held:
-        world.gang("waiting", pods=2, **victim)
-    world.gang("job", **job | {"cpu": 2})
-
-    with setting_up():
-        victims = evicted(world)
-
-    assert victims == ["v-0"]

@@ -100,6 +100,10 @@ class VictimRules:
         """
         return None
 
+    def may_end_hold(self, task: Task, held: Task) -> bool:
+        """Return whether the task may take the node that is held for `held`, a pod of another job that does not run."""
+        return False
+
     def revise(self, job: Job, statement: Statement) -> None:
         """Review all the evictions that would let a job start. If the action objects, replace or undo the evictions."""
 

@@ -99,7 +99,7 @@ class VictimSearch:
         self._free: dict[Shape, IntArray] = {}
         self._free_at = -1, -1
         self._further = 0
-        self._batch_has_failed = False
+        self._batch_has_failed = self._are_holds_lifted = False
         self._partner_rows: set[int] = set()
 
     def begin(self, rules: VictimRules) -> None:
@@ -110,8 +110,8 @@ class VictimSearch:
         if rules.ssn.journal:
             rules.ssn.reservations.end_used()
         self._failed.begin(rules.ssn)
-        takes_holds = rules.holds_free_resources and self.skips_jobs and rules.ssn.eviction_policy.keeps_nominations
-        self._idle_holds = IdleHolds(rules.ssn) if takes_holds and rules.ssn.queue_shares.allow_borrowing else None
+        takes_holds = self.skips_jobs and rules.ssn.eviction_policy.keeps_nominations and rules.ssn.journal
+        self._idle_holds = IdleHolds(rules) if takes_holds else None
         self._searched = {job: names for job, names in self._searched.items() if job.pending}
         self._planner: GangPlanner | None = None
         self._further_pods: dict[Job, FurtherPods] = {}
@@ -159,13 +159,30 @@ class VictimSearch:
                 self._above_minimum(job)
             else:
                 self._for_job(job, signature)
+                self._without_holds(job, signature)
         finally:
             self.ssn.preemptor_changed(None)
+
+    def _without_holds(self, job: Job, signature: Hashable) -> None:
+        """If the search for a job has failed, repeat it as if the holds that must give way to the job did not exist."""
+        ssn, holds, committer = self.ssn, self._idle_holds, self._committer
+        if holds is None or job in self._searched or not ssn.job_starving(job):
+            return
+        if job.deferral is not None and job.deferral.holds(ssn.now):
+            return
+        if (task := next(filter(holds.are_in_the_way, distinct_tasks(job)), None)) is None:
+            return
+        nominated_all, committer.nominates_all, self._are_holds_lifted = committer.nominates_all, True, True
+        try:
+            with holds.lifted(job, task):
+                self._for_job(job, signature)
+        finally:
+            committer.nominates_all, self._are_holds_lifted = nominated_all, False
 
     def _for_job(self, job: Job, signature: Hashable) -> None:
         ssn = self.ssn
         tasks = waiting_tasks(ssn, job)
-        if not any(map(self.could_help, distinct_tasks(job))) or not self.rules.may_evict_for_all(job, tasks):
+        if not any(map(self._could_victims_help, distinct_tasks(job))) or not self.rules.may_evict_for_all(job, tasks):
             return
         if self.rules.voters is ssn.unified_evictable or has_parts(ssn, job):
             self._for_whole_gang(job, tasks, signature)
@@ -220,7 +237,7 @@ class VictimSearch:
             self._failed.add(self.ssn, signature)
 
     def _above_minimum(self, job: Job) -> None:
-        could_help = job in self._further_pods or any(map(self.could_help, distinct_tasks(job)))
+        could_help = job in self._further_pods or any(map(self._could_victims_help, distinct_tasks(job)))
         if not (could_help and self._conclude(self.ssn.statement(), job)):
             self._failed.add(self.ssn, job)
 
@@ -326,10 +343,14 @@ class VictimSearch:
     # ------------------------------------------------------------------ a task
 
     def could_help(self, task: Task) -> bool:
-        """Return whether an eviction might help the task.
+        """Return whether an eviction, or the end of a hold, might help the task.
 
-        If the answer is False, no eviction helps any other task with the same signature either.
+        If the answer is False, neither helps any other task with the same signature.
         """
+        holds = self._idle_holds
+        return self._could_victims_help(task) or (holds is not None and holds.are_in_the_way(task))
+
+    def _could_victims_help(self, task: Task) -> bool:
         ssn, rules = self.ssn, self.rules
         ask = ssn.search.ask(task)
         index, kinds = rules.index(ask)
@@ -368,7 +389,7 @@ class VictimSearch:
         ssn, job = self.ssn, task.job
         assert job is not None
         key = None
-        if remember and not parent:  # what the job has evicted so far may still be undone
+        if remember and not (parent or self._are_holds_lifted):  # otherwise the state may still be undone
             size = job.min_available if may_have_pool(task) else 0  # a queue's part of a pool must cover the gang
             key = standing(job) if self.rules.voters.judges_alike else job, size, task_signature(ssn, task)
             if self._failed.stands(ssn, key):

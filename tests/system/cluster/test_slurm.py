@@ -16,7 +16,7 @@ from tests.system.cluster.users import (
     user,  # noqa: F401
 )
 
-TORCH = os.environ.get("TORCH")
+TORCH, MPI = os.environ.get("TORCH"), os.environ.get("MPI")
 TRAINS = """#!/bin/bash
 #SBATCH --job-name=train --time=20
 #SBATCH --gpus=2 --gpus-per-node=1
@@ -78,6 +78,22 @@ def test_srun_torchrun_trains_to_its_end_on_two_nodes(user, tmp_path):
     assert re.findall(r"meets at (\S+)", done.stdout) == [pods[0]["status"]["podIP"]]
     first, second = re.findall(r"\] weights (\w+)", done.stdout)
     assert (first, Path("checkpoint-00000040.pt").exists()) == (second, True)
+
+
+@pytest.mark.skipif(not (os.environ.get("VCSCHED_TEST_STATE") and MPI), reason="needs nodes of its own and MPI")
+@pytest.mark.parametrize("hosts", [["mpi-0"], ["mpi-0", "mpi-1"]], ids=len)
+def test_mpirun_starts_a_rank_for_each_task(user, hosts):
+    mpi, ranks = Path(MPI).resolve(), 2 * len(hosts)
+    rank = "sh -c 'echo rank $OMPI_COMM_WORLD_RANK of $OMPI_COMM_WORLD_SIZE on $(hostname)'"
+    script = f"#!/bin/bash\n#SBATCH -N{len(hosts)} --ntasks-per-node=2\nexport PATH=$PATH:{mpi}/bin\nmpirun {rank}\n"
+    try:
+        done = user.run(f"submit {POD} {volume('mpi', mpi)}:ro --name mpi -f -", given=script)
+    finally:
+        kubectl("delete", "jobs.batch,pods", "--all")
+        kubectl("delete", "pvc,pv", "mpi")
+
+    expected = [f"rank {number} of {ranks} on {hosts[number // 2]}" for number in range(ranks)]
+    assert (done.returncode, sorted(re.findall(r"rank \d.*", done.stdout))) == (0, expected), done
 
 
 def test_the_script_runs_once_and_goes_on_when_all_tasks_have_ended(user, tmp_path):

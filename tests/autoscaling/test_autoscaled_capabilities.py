@@ -68,7 +68,7 @@ def test_a_gang_at_the_capability_is_not_told_to_add_nodes(cluster_with):
     assert cluster.helps(gang) == [
         "raise the capability of queue a (nvidia.com/gpu from 32 to 40) (if the autoscaler then adds nodes)"
     ]
-    compared = cluster.compare(queue="a", field="capability", resource="nvidia.com/gpu", value="40")
+    compared = cluster.compare(share="a.capability.nvidia.com/gpu=40")
     assert (compared.starts, compared.needs_autoscaler) == (["a/train"], True)
     cluster.set_capability("a", 40)
     assert cluster.starts(gang, PURCHASE_S)

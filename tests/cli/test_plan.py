@@ -186,8 +186,7 @@ def test_a_notebook_is_one_pod(run):
 
 
 def test_the_gangs_of_one_workload_are_numbered():
-    gang = {"job": "default/llm", "queue": "", "starts": True, "why": None, "pods": 2, "evicts": []}
-    gang["nodes"] = [["n-0", 2]]
+    gang = {"job": "default/llm", "queue": "", "says": [{"text": "would start now on", "items": ["n-0 (2)"]}]}
     assert list(job_lines([gang, gang | {"job": "default/train"}, gang], False)) == [
         "default/llm (gang 1 of 2)  would start now on n-0 (2)",
         "default/train  would start now on n-0 (2)",

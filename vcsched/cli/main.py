@@ -40,7 +40,7 @@ _COMMANDS = {
     "when": "Estimate when a waiting job starts.",
     "queues": "Show the tree of queues with their usage and shares.",
     "top": "Show the tree of queues, live.",
-    "plan": "Simulate a job, a configuration or a queue share; nothing is written.",
+    "plan": "Simulate a job, a configuration, a share or a drain; nothing is written.",
     "record": "Record the cluster's history for a later replay.",
     "replay": "Replay a history under one or more configurations.",
     "migrate": "Report what changes on a move from Volcano, Kueue, KAI or YuniKorn, and write the queues.",

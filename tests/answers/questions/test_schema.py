@@ -22,7 +22,7 @@ ASKED: dict[str, tuple[str, dict[str, str]]] = {
     "jobs": ("listing", {}),
     "nodes": ("capacity", {}),
     "plan -f": ("plan", {"manifest": POD}),
-    "plan": ("plan", {"queue": "default", "field": "weight", "value": "2"}),
+    "plan": ("plan", {"share": "default.weight=2"}),
     "when": ("when", {"key": "default/waits"}),
 }
 

@@ -157,11 +157,11 @@ def test_what_a_larger_share_would_change(world: SessionWorld) -> None:
     world.gang("second", pods=1, cpu=1, queue="small")
     world.session()
 
-    told = ask(world, queue="small", field="capability", resource="cpu", value="2")
+    told = ask(world, share="small.capability.cpu=2")
 
     assert (told["starts"], told["placed"]) == (["default/second"], [0, 1])
     assert told["queues"]["small"] == [{"cpu": "1"}, {"cpu": "2"}]
-    assert ask(world, queue="small", field="capability", resource="cpu", value="1")["queues"] == {}
+    assert ask(world, share="small.capability.cpu=1")["queues"] == {}
 
 
 def test_what_other_rules_would_change(world: SessionWorld) -> None:
@@ -183,9 +183,9 @@ def test_what_other_rules_would_change(world: SessionWorld) -> None:
 @pytest.mark.parametrize(
     ("args", "part"),
     [
-        ({"queue": "nobody", "field": "weight", "value": "1"}, "there is no queue nobody"),
-        ({"queue": "default", "field": "size", "value": "1"}, "a queue has no size"),
-        ({"queue": "default", "field": "deserved", "resource": "cpu", "value": "much"}, "much is no amount of cpu"),
+        ({"share": "nobody.weight=1"}, "there is no queue nobody"),
+        ({"share": "default.size=1"}, "a queue has no size"),
+        ({"share": "default.deserved.cpu=much"}, "much is no amount of cpu"),
         ({"configuration": "actions: 7\ntiers: ["}, ""),
     ],
 )

@@ -82,7 +82,7 @@ def test_no_answer_names_them(caller: Caller) -> None:
         caller("/explain", kind="podgroup", key="research/llama", helps="yes"),
         caller("/explain", kind="pod", key="research/llama-0", helps="yes"),
         caller("/plan", body=PLAN, namespace="new"),
-        caller("/plan", what="queue", queue="default", field="capability", resource="cpu", value="3"),
+        caller("/plan", what="queue", share="default.capability.cpu=3"),
         caller("/queues"),
         caller("/api/nodes"),
         caller("/api/node", key="n-0"),

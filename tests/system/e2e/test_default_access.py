@@ -122,7 +122,7 @@ def test_a_user_who_may_list_no_jobs_learns_nothing(site):
     token = site.token(stranger, me)
     paths = """jobs nodes queues explain?kind=waiting explain?kind=queue&key=default explain?kind=node&key=n-0 dump
         explain?kind=queue&key=none when?key=default/a helps?key=default/a maintenance?start=1 record?seconds=1 metrics
-        plan?what=queue&queue=default&field=weight&value=2 history/jobs history/job history/usage history/export
+        plan?what=queue&share=default.weight=2 history/jobs history/job history/usage history/export
         history/gpus api/queues api/nodes api/node api/jobs api/minutes api/changes api/history/usage"""
 
     statuses = {path: fetch(f"{site.urls['scheduler']}/{path}", token)[0] for path in paths.split()}

@@ -13,6 +13,7 @@ from typing import Any
 import msgspec
 import pytest
 from axe_playwright_python.sync_playwright import Axe
+from click.testing import CliRunner
 from playwright.sync_api import Browser, Page, Route, expect, sync_playwright
 
 from tests.support.cli.past_jobs import ODD, records
@@ -26,6 +27,7 @@ from tests.support.programs import program
 from tests.support.workloads import operators
 from vcsched.answers.questions import node_map
 from vcsched.answers.questions.schema import Estimate, Outside, Reason
+from vcsched.cli.main import main
 from vcsched.kube.keys import GPU_PRODUCT, GROUP_MIN_MEMBER, TOKEN_HEADER
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
@@ -220,7 +222,53 @@ def test_a_job_that_is_not_there_yet_gets_its_place(page: Page, address: str) ->
     page.get_by_role("button", name="Where would it go?").click()
 
     page.wait_for_selector(".story .reason")
-    assert "It would start now on" in page.inner_text(".story")
+    assert "would start now on" in page.inner_text(".story")
+
+
+def _job_of(pods: int, cpu: int) -> str:
+    template = operators.template()
+    template["spec"]["containers"][0]["resources"] = {"requests": {"cpu": cpu}}
+    return json.dumps(operators.made("batch/v1", "Job", "new", {"parallelism": pods, "template": template}))
+
+
+@pytest.mark.parametrize(
+    ("label", "option", "text", "fact"),
+    [
+        ("A job that is not there yet", "-f", _job_of(10, 15), "of its 10 pods"),
+        ("A job that is not there yet", "-f", _job_of(1, 17), "would wait"),
+        ("Another share of a queue", "--queue", f" default.capability.{GPU} = 9 ", "queue set default"),
+        ("Another share of a queue", "--queue", "default.weight=3=4", "QUEUE.weight=NUMBER"),
+        ("Nodes to drain", "--drain", "a-0, a-1, a-2", "default/runs (2)"),
+        ("Nodes to drain", "--drain", "<b>", "no node <b>"),
+        ("Nodes to add", "--add-nodes", "b-0=1", "default/wide"),
+    ],
+    ids=lambda each: each[:24],
+)
+def test_what_if_gives_the_words_of_the_command(
+    browser: Browser, address: str, label: str, option: str, text: str, fact: str
+) -> None:
+    words = ["plan", f"--daemon={address}/api", "-n", "default", option, "-" if option == "-f" else text]
+    said = CliRunner().invoke(main, words, input=text).output
+    with browser.new_context() as context:  # not `page`, in which a refusal counts as an error
+        look(page := context.new_page(), address, "try")
+        page.get_by_label(label).fill(text)
+
+        page.locator("form").filter(has=page.get_by_label(label)).get_by_role("button").click()
+
+        page.wait_for_selector(".story .reason")
+        shown = page.locator(".story :is(p, li, pre)").all_inner_texts()
+    assert ([line for line in shown if line not in said], fact in " ".join(shown)) == ([], True), (shown, said)
+
+
+@pytest.mark.parametrize(("text", "said"), [("", "the manifest is empty"), ("a: b\nkind: [", "line 2: not YAML: ")])
+def test_what_if_says_what_is_wrong_with_a_manifest(browser: Browser, address: str, text: str, said: str) -> None:
+    with browser.new_context() as context:
+        look(page := context.new_page(), address, "try")
+        page.get_by_label("A job that is not there yet").fill(text)
+
+        page.get_by_role("button", name="Where would it go?").click()
+
+        expect(page.locator(".story .reason")).to_contain_text(said, timeout=60_000)
 
 
 def test_whoever_is_not_known_is_asked_for_a_token(page: Page, address: str) -> None:

@@ -14,7 +14,7 @@ from vcsched.answers.questions.queue_settings import settings_of
 from vcsched.answers.questions.schema import Queues, Share, TypeShares
 from vcsched.answers.questions.states import jobs_by_queue
 from vcsched.answers.questions.waiting import all_waiting
-from vcsched.answers.trials.plan import ignored_fields
+from vcsched.answers.trials.changes import ignored_fields
 from vcsched.columns.space import PODS
 from vcsched.conf.sharing import missing_for_sharing
 from vcsched.model.amounts import resources

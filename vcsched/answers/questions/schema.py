@@ -384,11 +384,18 @@ class Queues(Versioned):
 # ------------------------------------------------------------------ what if, and when
 
 
+class Statement(Answer):
+    """A sentence for people. If it introduces a list, `items` has that."""
+
+    text: str
+    items: list[str] = []
+
+
 class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
     """The answer of `plan -f` for one job of a manifest. If the manifest has only one job, `never` says why that job
     could not start even after all other jobs had ended. `timeLimit` is the run time that the queue allows, if the job
     asks for more. With `never`, `largestNode` has the most of each requested resource that one node offers, where
-    that is less than a pod needs."""
+    that is less than a pod needs. `says` has the answer in words."""
 
     job: str
     queue: str
@@ -396,12 +403,15 @@ class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
     never: str = ""
     largest_node: dict[str, float] = {}
     time_limit: str = ""
+    says: list[Statement] = []
 
 
 class Compared(Versioned):
-    """The answer of `plan` for changed rules or shares. Each pair gives the result of the next sessions without the
-    change and with it. `queues` has the queues whose usage would differ. `starts` lists the jobs that start only with
-    the change, and `waits` those that wait only with it. `needsAutoscaler` means that the result assumes new nodes."""
+    """The answer of `plan` for changed rules, shares or nodes. Each pair gives the result of the next sessions without
+    the change and with it. `queues` has the queues whose usage would differ, and `shares` those whose deserved amounts
+    would. `starts` lists the jobs that run only with the change, and `waits` those that wait only with it.
+    `interrupts` counts, by job, the pods that only the change evicts. `needsAutoscaler` means that the result assumes
+    new nodes. `command` would make the change, and `says` has the answer in words."""
 
     sessions: int
     placed: tuple[int, int]
@@ -410,6 +420,11 @@ class Compared(Versioned):
     starts: list[str]
     waits: list[str]
     needs_autoscaler: bool = False
+    interrupts: list[tuple[str, int]] = []
+    shares: dict[str, tuple[dict[str, str], dict[str, str]]] = {}
+    warnings: list[str] = []
+    command: str = ""
+    says: list[Statement] = []
 
 
 class TooLarge(Versioned):

@@ -118,6 +118,9 @@ def read_manifest(
         return _entries(given, schedulers, dict(classes), rules or AdmissionRules())
     except go_yaml.YamlError as error:
         raise ManifestError(f"line {error.line}: {error}") from None
+    except yaml.MarkedYAMLError as error:
+        mark = error.problem_mark or error.context_mark
+        raise ManifestError(f"line {mark.line + 1 if mark else 1}: not YAML: {error.problem}") from None
     except yaml.YAMLError as error:
         raise ManifestError(" ".join(str(error).split())) from None
     except RecursionError:

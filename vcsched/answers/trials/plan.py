@@ -1,32 +1,27 @@
 """Answers `plan`: where a job would go now, and what the next sessions would do with other settings."""
 
-import time
-from collections import Counter
-from collections.abc import Callable, Mapping
-from functools import partial
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from msgspec import structs
 from msgspec.structs import replace
 
 from vcsched.answers.questions.autoscaling import pool_warning
-from vcsched.answers.questions.names import shown
-from vcsched.answers.questions.schema import Compared, Planned, Prediction, Reason
+from vcsched.answers.questions.schema import Planned, Prediction, Reason
 from vcsched.answers.questions.time_limits import above_maximum, time_limit
-from vcsched.answers.questions.waiting import is_under_way, reason
+from vcsched.answers.questions.waiting import reason
 from vcsched.answers.trials.apply import apply
-from vcsched.answers.trials.branch import Branch, ForbiddenError, TookTooLongError, UnusableError, stop_after
-from vcsched.answers.trials.conf_check import as_meant
-from vcsched.answers.trials.defaults import NoPriorityClassError, check_weight
+from vcsched.answers.trials.branch import ForbiddenError, UnusableError, stop_after
+from vcsched.answers.trials.changes import change_of
+from vcsched.answers.trials.comparison import compared
+from vcsched.answers.trials.defaults import NoPriorityClassError
 from vcsched.answers.trials.lower_limits import too_large
 from vcsched.answers.trials.manifest import ManifestError, read_manifest
 from vcsched.answers.trials.never import largest_node, never
 from vcsched.answers.trials.outcome import outcome, unfinished
-from vcsched.answers.trials.simulated_cluster import SimulatedCluster, upserts
+from vcsched.answers.trials.plan_sentences import about_job
+from vcsched.answers.trials.simulated_cluster import SimulatedCluster
 from vcsched.answers.trials.workloads import caveat
-from vcsched.model import readiness
-from vcsched.model.amounts import resources
-from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.job_names import called
 from vcsched.model.rules.quota import shortfall
 from vcsched.model.waiting import dependencies, messages
@@ -35,40 +30,25 @@ from vcsched.model.waiting.words import counted
 from vcsched.policies.dependencies.waits import Dependencies
 from vcsched.policies.queue_access import QueueAccess
 from vcsched.queues.demand import needed_tasks
-from vcsched.queues.limits import ENFORCING_PLUGINS
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
     from vcsched.scheduler import Scheduler
 
-SESSIONS = 3
-"""How many sessions are compared. The first admits and evicts, and the next ones use the freed resources."""
-LIMIT_S = 30.0
 TRIAL_S = 5.0
 """The CPU time for simulating all jobs of a manifest. Jobs that are not finished by then get a partial answer."""
-READERS = {
-    "deserved": ("capacity",),
-    "capability": ENFORCING_PLUGINS,
-    "guarantee": ENFORCING_PLUGINS,
-    "weight": ("proportion",),
-}
-"""The fields of a queue whose change `plan` can simulate, each with the plugins that read the field."""
 
 
 def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Any:
-    """Simulate a manifest, another configuration or a changed queue, as `args` asks. Call this only in a `Branch`."""
+    """Simulate a manifest or a change of the cluster, as `args` asks. Call this only in a `Branch`."""
     if "limits" in args:
         return too_large(cache, scheduler, args["limits"], args.get("hidden", ()))
     cluster = SimulatedCluster(cache, scheduler, args.get("hidden", ()))
     if "manifest" in args:
         return _of_manifest(cluster, args)
-    return _compared(cluster, _other_rules(cache, scheduler, args))
-
-
-# ------------------------------------------------------------------ a manifest
+    return compared(cluster, change_of(cache, scheduler, args))
 
 
 def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Planned]:
@@ -77,6 +57,8 @@ def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Pla
     """
     cluster_state, schedulers = cluster.cache.cluster_state, cluster.cache.options.scheduler_names
     namespace = args.get("namespace", "default")
+    if not args["manifest"].strip():
+        raise UnusableError("the manifest is empty")
     try:
         entries = read_manifest(
             args["manifest"], namespace, schedulers, cluster_state.priority_classes, cluster.cache.derived.admission
@@ -120,13 +102,19 @@ def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Pla
             time_limit=limit,
         )
 
-    stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(cluster, key)) for key in keys[len(planned) :]] + idle)
+    stop_after(
+        TRIAL_S, lambda: _said(planned + [told(key, unfinished(cluster, key)) for key in keys[len(planned) :]] + idle)
+    )
     for key in keys:
         cluster.turn_of(cluster_state.jobs[key])
         cluster.evicted.clear()
         cluster.victims.clear()
         planned.append(told(key, _over_quota(cluster, key, created) or _outcome(cluster, key)))
-    return planned + idle
+    return _said(planned + idle)
+
+
+def _said(planned: list[Planned]) -> list[Planned]:
+    return [replace(job, says=about_job(job)) for job in planned]
 
 
 def _over_quota(cluster: SimulatedCluster, key: str, created: set[str]) -> Prediction | None:
@@ -180,128 +168,3 @@ def _without_new_nodes(cluster: SimulatedCluster, job: Job, state: ScaleUp) -> P
     if not victims and state.pods > 1 and cluster.scheduler.configuration.may_evict:
         sentence += "; if only some come, it may evict other jobs for the rest"
     return replace(found, starts=False, nodes=[], domain="", why=Reason(why.stage, sentence))
-
-
-# ------------------------------------------------------------------ other rules
-
-
-def _other_rules(
-    cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
-) -> Callable[[SimulatedCluster], None]:
-    """Return a function that applies the configuration or the queue change in `args` to a simulated cluster.
-
-    Raises `UnusableError` if the change is invalid.
-    """
-    if "configuration" in args:
-        try:
-            configuration = as_meant(args["configuration"], scheduler.registry)
-        except ValueError as error:
-            raise UnusableError(str(error)) from None
-        return lambda cluster: cluster.scheduler.configure(configuration)
-    queue = cache.cluster_state.queues.get(args["queue"])
-    if queue is None:
-        raise UnusableError(f"there is no queue {args['queue']}")
-    field, name, value = args["field"], args.get("resource", ""), args["value"]
-    if field not in READERS:
-        raise UnusableError(f"a queue has no {field}; it has {', '.join(READERS)}")
-    spec = queue.obj.spec
-    try:
-        if field == "weight":
-            check_weight(int(value))
-            changed = replace(spec, weight=int(value))
-        else:
-            if exact(value) < 0:
-                raise ValueError(value)
-            given = spec.guarantee.resource if field == "guarantee" else getattr(spec, field)
-            amounts: Any = {**(given or {}), name: value}
-            changed = replace(
-                spec, **{field: replace(spec.guarantee, resource=amounts) if field == "guarantee" else amounts}
-            )
-    except ValueError, QuantityError:
-        raise UnusableError(f"{value} is no amount of {name or field}") from None
-    except ManifestError as error:
-        raise UnusableError(f"queue {args['queue']}: {error}") from None
-    _check_is_read(cache, scheduler, field, name)
-    return lambda cluster: cluster.apply_events(upserts([replace(queue.obj, spec=changed)]))
-
-
-def _check_is_read(cache: SchedulerCache, scheduler: Scheduler, field: str, resource: str) -> None:
-    """Raise `UnusableError` if the scheduler would ignore this field of a queue."""
-    offered = cache.cluster_state.space.index
-    if field != "weight" and resource not in offered:
-        raise UnusableError(f"no node offers {resource}; the resources are {', '.join(offered)}")
-    if cause := ignored_fields(scheduler).get(field):
-        raise UnusableError(f"{field} would be ignored: {cause}")
-
-
-def ignored_fields(scheduler: Scheduler) -> dict[str, str]:
-    """Return the fields of a queue's spec that no configured plugin uses, each with the reason why the field is
-    ignored.
-    """
-    plugins = {entry.name for entry in scheduler.configuration.entries()}
-    unread = {field: readers for field, readers in READERS.items() if plugins.isdisjoint(readers)}
-    return {field: f"the configuration lacks plugin {' or '.join(readers)}" for field, readers in unread.items()}
-
-
-def _compared(cluster: SimulatedCluster, change: Callable[[SimulatedCluster], None]) -> Compared:
-    """Simulate the next sessions with and without `change`, each in a forked process, and return the differences."""
-    until = time.monotonic() + LIMIT_S
-    found = []
-    for make in (_nothing, change):
-        try:
-            found.append(Branch(partial(_course, cluster, make)).answer(until - time.monotonic()))
-        except TookTooLongError:
-            raise UnusableError(f"these sessions take longer than {LIMIT_S:.0f} s") from None
-    today, then = found
-    return Compared(
-        sessions=SESSIONS,
-        placed=(today["placed"], then["placed"]),
-        evicted=(today["evicted"], then["evicted"]),
-        queues={
-            name: (today["queues"].get(name, {}), held)
-            for name, held in then["queues"].items()
-            if today["queues"].get(name) != held
-        },
-        starts=sorted(shown(key, cluster.hidden) for key in set(then["started"]) - set(today["started"])),
-        waits=sorted(shown(key, cluster.hidden) for key in set(today["started"]) - set(then["started"])),
-        needs_autoscaler=today["has_bought"] or then["has_bought"],
-    )
-
-
-def _nothing(_: SimulatedCluster) -> None:
-    """Change nothing, as the baseline of a comparison."""
-
-
-def _course(cluster: SimulatedCluster, change: Callable[[SimulatedCluster], None]) -> dict[str, Any]:
-    cluster_state = cluster.cache.cluster_state
-    waiting = [
-        job.key
-        for job in cluster_state.attached.values()
-        if not readiness.holding(job.counts) and not is_under_way(job)
-    ]
-    change(cluster)
-    cluster.simulate_autoscaler()
-    bound = cluster.cache.binder.sent
-    for _ in range(SESSIONS):
-        cluster.session()
-    started = [
-        called(cluster_state.jobs[key])
-        for key in waiting
-        if key in cluster_state.jobs and is_under_way(cluster_state.jobs[key])
-    ]
-    return {
-        "placed": cluster.cache.binder.sent - bound,
-        "evicted": Counter(cluster.evicted).total(),
-        "queues": _held(cluster_state),
-        "started": started,
-        "has_bought": cluster.has_bought_nodes(),
-    }
-
-
-def _held(cluster_state: ClusterState) -> dict[str, dict[str, str]]:
-    """Return the resources that the jobs of each queue hold, as quantities."""
-    return {
-        name: {r: resources.human(r, a) for r, a in held.items() if r != "pods"}
-        for name, queue in cluster_state.queues.items()
-        if (held := cluster_state.queue_table.amounts_of("alloc", queue.row))
-    }

@@ -89,6 +89,10 @@ class SimulatedCluster:
         if self._only_job is not None:
             self._keep_others_waiting()
 
+    def evict(self, tasks: Iterable[Task]) -> None:
+        """Remove pods from their nodes, as a drain does. Placeholders are no pods, and stay."""
+        self.apply_events([each for task in tasks if not task.is_placeholder for each in self._eviction_events(task)])
+
     def session(self) -> None:
         """Run a session and apply its writes. Repeat that while the simulated autoscaler adds nodes."""
         for _ in range(_MAX_SCALE_UP_SESSIONS):
@@ -104,7 +108,7 @@ class SimulatedCluster:
         news: list[Inbound] = []
         for message in self._link.take():
             if type(message) is Evict:
-                news += self._eviction_events(message)
+                news += self._eviction_events(self.cache.cluster_state.tasks[message.uid])
             elif type(message) is Bind:
                 self._binds.append(message)
             if number := getattr(message, "no", 0):
@@ -148,12 +152,11 @@ class SimulatedCluster:
         cluster_state.untried = dict.fromkeys((first, *placeable.values()))
         self.scheduler.blocked_jobs = BlockedJobs(cluster_state)  # these jobs are not blocked; no others are checked
 
-    def _eviction_events(self, evicted: Evict) -> list[Inbound]:
-        task = self.cache.cluster_state.tasks[evicted.uid]
+    def _eviction_events(self, task: Task) -> list[Inbound]:
         self.evicted[shown(called(task.job) if task.job is not None else task.key, self.hidden)] += 1
         self.victims.append(task)
         key, pod = task.key, task.pod
-        news: list[Inbound] = [Deleted(Pod, key, evicted.uid)]
+        news: list[Inbound] = [Deleted(Pod, key, task.uid)]
         if pod.metadata.owner_references:
             news.append(Upsert(made_anew(pod)))
         return news

@@ -21,11 +21,7 @@ from vcsched.kube.workloads.outline import Obj, at, items
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.gpu_types import UNKNOWN, is_typed, split_name, typed_name
 from vcsched.model.amounts.quantity import QuantityError, exact
-
-_ABOVE_CLUSTER = {
-    "guarantee": "other queues can start no pod that needs it",
-    "deserved": "the queue cannot get that much",
-}
+from vcsched.model.queue_amounts import ABOVE_CLUSTER, above_cluster
 
 
 def without_effect(fields: Obj) -> str:
@@ -68,18 +64,14 @@ def _stated(fields: Obj, *wanted: str) -> list[tuple[str, str, str]]:
 
 
 def _above_cluster(fields: Obj, offered: list[str]) -> Iterator[str]:
-    """Yield a warning for each guarantee or deserved amount in `fields` that exceeds the cluster's total.
-
-    This is not an error, since nodes may be added.
-    """
-    for field, name, amount in _stated(fields, *_ABOVE_CLUSTER):
+    """Yield a warning for each guarantee or deserved amount in `fields` that exceeds the cluster's total."""
+    for field, name, amount in _stated(fields, *ABOVE_CLUSTER):
         counted = name if name in offered else split_name(name)[0]  # the only type is not counted separately
         if counted not in offered:
             continue
         total = ask("/queues", {"resource": counted})["total"]
-        rounded = resources.human(name, resources.amounts({name: amount}).get(name, 0.0))  # as the total is
-        if rounded != total and exact(amount) > exact(total):
-            yield f"--{field} {name}={amount} is more than the cluster has ({total}); {_ABOVE_CLUSTER[field]}"
+        if warning := above_cluster(field, name, amount, total):
+            yield f"--{warning}"
 
 
 def fractions(fields: Obj) -> Iterator[str]:

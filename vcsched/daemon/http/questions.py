@@ -42,7 +42,7 @@ or kind=waiting and key=NAMESPACE, or no key for all namespaces
 """
 _PLAN = """\
 POST a manifest (namespace=NAME for what names none), POST a scheduler.conf with what=configuration,
-POST a Queue with what=limits, or give what=queue, queue, field, resource and value
+POST a Queue with what=limits, give what=queue and share, or give what=nodes with drain or add
 """
 _NO_ANSWER = "no answer in time: this replica does not lead, has just started, or is in a long session"
 
@@ -267,7 +267,7 @@ def _planned(asked: Asked) -> dict[str, str] | None:
     """Return the arguments of the question `plan` from a request, or None if the request is incomplete."""
     query = asked.query
     match query.get("what", "manifest"):
-        case "manifest" if asked.body:
+        case "manifest" if asked.body or "what" in query:
             return {
                 "manifest": asked.body,
                 "namespace": query.get("namespace") or "default",
@@ -275,8 +275,10 @@ def _planned(asked: Asked) -> dict[str, str] | None:
             }
         case "configuration" | "limits" as what if asked.body:
             return {what: asked.body}
-        case "queue" if query.get("queue") and query.get("field") and query.get("value"):
-            return {name: query.get(name, "") for name in ("queue", "field", "resource", "value")}
+        case "queue":
+            return {"share": query.get("share", "")}
+        case "nodes":
+            return {name: query.get(name, "") for name in ("drain", "add")}
     return None
 
 

@@ -14,9 +14,9 @@ nav:
   - Overview: README.md
   - Start here:
       - Tutorial: docs/tasks/tutorial.md
+  - Scheduling:
+      - Gangs: docs/scheduling/gangs.md
   - Concepts:
-      - Gangs: docs/concepts/gangs.md
-      - Workloads as gangs: docs/concepts/workloads.md
       - Queues: docs/concepts/queues.md
       - GPU types: docs/concepts/gpu-types.md
       - Fair share over time: docs/concepts/fairshare.md
@@ -67,7 +67,6 @@ nav:
       - Write a plugin: docs/tasks/plugins.md
       - Call an extender: docs/tasks/extender.md
   - Detailed rules:
-      - Gangs and workloads: docs/reference/gangs.md
       - Queues and GPU types: docs/reference/queues.md
       - Teams: docs/reference/teams.md
       - Admission: docs/reference/admission.md

@@ -58,9 +58,9 @@ custom:
   # Whether an autoscaler adds nodes (docs/tasks/autoscaling.md).
   scheduler_node_autoscaling: auto # auto (detect Karpenter and the Cluster Autoscaler), true or false
   scheduler_schedule_period: 1s
-  # What forms gangs beside Volcano's PodGroups (docs/concepts/workloads.md). When replacing Volcano, set it to [].
+  # What forms gangs beside Volcano's PodGroups (docs/scheduling/gangs.md). When replacing Volcano, set it to [].
   scheduler_gangs_from: [groups, owners]
-  scheduler_workload_kinds: [] # further kinds of owners (docs/concepts/workloads.md#other-kinds)
+  scheduler_workload_kinds: [] # further kinds of owners (docs/scheduling/gangs.md#other-kinds)
   scheduler_kube_api_qps: 2000
   scheduler_kube_api_burst: 2000
   scheduler_feature_gates: ~

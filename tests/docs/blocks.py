@@ -1,4 +1,4 @@
-"""Runs the code blocks of the README and the task pages.
+"""Runs the code blocks of the README, the task pages and the pages on scheduling.
 
 | language | what is done |
 |---|---|
@@ -24,7 +24,7 @@ from tests.docs.generated import ROOT
 from tests.support.programs import program
 
 BIN = Path(sys.executable).parent
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/tasks").glob("*.md"))]
+PAGES = [ROOT / "README.md", *sorted(ROOT.glob("docs/tasks/*.md")), *sorted(ROOT.glob("docs/scheduling/*.md"))]
 TUTORIAL = ROOT / "docs/tasks/tutorial.md"
 PATIENCE_S = 90
 

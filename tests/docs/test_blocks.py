@@ -1,4 +1,4 @@
-"""The code blocks of the README and the task pages work as printed.
+"""The code blocks of the README, the task pages and the pages on scheduling work as printed.
 
 tests/system/e2e/test_manual.py runs the installs.
 """

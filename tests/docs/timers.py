@@ -83,7 +83,7 @@ ROWS = {
         "model.lengths.TOLERATED_S": "Time that is tolerated in addition",
         "model.lengths.NO_CREDIT_S": "Time for which a namespace's estimates are ignored after an overrun",
     },
-    "[Gangs](gangs.md)": {
+    "[Gangs](../scheduling/gangs.md#exact-rules)": {
         "kube.watch.owner_gate.WAIT_S": "Wait of a new pod for its owner to appear in the watch",
         "kube.watch.ungrouped.WAIT_S": "Wait for a PodGroup controller that groups none of the waiting pods",
         "kube.watch.ungrouped.LONGEST_WAIT_S": "Longest wait of a pod for that controller",

@@ -6,7 +6,7 @@ import yaml
 
 from tests.support.workloads.operators import made, pod, template
 
-_PAGE = (Path(__file__).parents[3] / "docs/concepts/workloads.md").read_text().partition("## Other kinds")[2]
+_PAGE = (Path(__file__).parents[3] / "docs/scheduling/gangs.md").read_text().partition("### Other kinds")[2]
 DOCUMENTED_KINDS = yaml.safe_load(_PAGE.split("```")[1].removeprefix("yaml"))["custom"]["scheduler_workload_kinds"]
 POOL = {"size": 3, "minSize": 2, "template": template()}
 

@@ -1,4 +1,4 @@
-"""The placeholders of gangs whose pods come in stages (docs/concepts/workloads.md#stages).
+"""The placeholders of gangs whose pods come in stages (docs/scheduling/gangs.md#stages).
 
 Each pod that is still to come gets a placeholder. A placeholder is an ordinary task, so ordering, limits, placement,
 reservations and evictions all see the whole gang. But nothing is written to the API server for a placeholder. Binding

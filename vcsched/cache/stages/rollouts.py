@@ -1,4 +1,4 @@
-"""Gangs of Deployments and StatefulSets during an update or a scale-down (docs/concepts/gangs.md#rolling-updates).
+"""Gangs of Deployments and StatefulSets during an update or a scale-down (docs/scheduling/gangs.md#rolling-updates).
 
 Each ReplicaSet (revision) of a Deployment is a job. In a rolling update, the Deployment creates a few new pods, and
 more only when these are ready. If the new pods had to wait for the gang's whole minimum, the update would never

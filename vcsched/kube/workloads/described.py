@@ -1,4 +1,4 @@
-"""Kinds of owners that an administrator describes in `--workload-kinds` (docs/concepts/workloads.md#other-kinds)."""
+"""Kinds of owners that an administrator describes in `--workload-kinds` (docs/scheduling/gangs.md#other-kinds)."""
 
 from typing import Annotated
 

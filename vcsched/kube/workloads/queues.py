@@ -1,4 +1,4 @@
-"""Finds the queue of a job that has no Volcano PodGroup to name one (docs/concepts/workloads.md#owners)."""
+"""Finds the queue of a job that has no Volcano PodGroup to name one (docs/scheduling/gangs.md)."""
 
 from collections.abc import Iterable, Sequence
 

@@ -16,10 +16,8 @@ nav:
       - Tutorial: docs/tasks/tutorial.md
   - Scheduling:
       - Gangs: docs/scheduling/gangs.md
+      - Queues and GPU types: docs/scheduling/queues.md
   - Concepts:
-      - Queues: docs/concepts/queues.md
-      - GPU types: docs/concepts/gpu-types.md
-      - Fair share over time: docs/concepts/fairshare.md
       - Admission and reservation: docs/concepts/waiting.md
       - Job dependencies: docs/concepts/dependencies.md
       - Preemption and reclaim: docs/concepts/preemption.md
@@ -67,7 +65,6 @@ nav:
       - Write a plugin: docs/tasks/plugins.md
       - Call an extender: docs/tasks/extender.md
   - Detailed rules:
-      - Queues and GPU types: docs/reference/queues.md
       - Teams: docs/reference/teams.md
       - Admission: docs/reference/admission.md
       - Reservation: docs/reference/reservation.md

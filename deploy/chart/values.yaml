@@ -51,7 +51,7 @@ custom:
   # It changes the default configuration, so it cannot be combined with scheduler_config_override.
   scheduler_reclaim_enable: false
   # Fairness between users without reclaim: inside a queue, the user who has used the fewest GPUs of late goes first
-  # (docs/concepts/fairshare.md#users). It cannot be combined with scheduler_config_override either.
+  # (docs/scheduling/queues.md#fair-share-over-time). It cannot be combined with scheduler_config_override either.
   scheduler_user_fairshare_enable: false
   # Which pods are ended on a dead node, where they may still run (docs/tasks/node-failures.md).
   scheduler_force_delete: ~ # annotated (the default), batch (those of all batch jobs) or never

@@ -1,7 +1,7 @@
 """Tracks the per-user caps of queues, and what each user holds under them.
 
 There is one `UserCap` for each pair of a queue that sets caps and a user with jobs in or below that queue. The rules
-are in docs/reference/queues.md.
+are in docs/scheduling/queues.md.
 
 Usage is updated from the log of changed jobs, so it includes a session's tentative placements and evictions. The update
 happens only when the usage is read, so a cluster without caps does no work here.

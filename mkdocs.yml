@@ -17,8 +17,8 @@ nav:
   - Scheduling:
       - Gangs: docs/scheduling/gangs.md
       - Queues and GPU types: docs/scheduling/queues.md
+      - Admission and reservation: docs/scheduling/admission.md
   - Concepts:
-      - Admission and reservation: docs/concepts/waiting.md
       - Job dependencies: docs/concepts/dependencies.md
       - Preemption and reclaim: docs/concepts/preemption.md
       - Bin packing: docs/concepts/packing.md
@@ -66,9 +66,6 @@ nav:
       - Call an extender: docs/tasks/extender.md
   - Detailed rules:
       - Teams: docs/reference/teams.md
-      - Admission: docs/reference/admission.md
-      - Reservation: docs/reference/reservation.md
-      - Plans of reservations: docs/reference/reservation-plans.md
       - Evictions: docs/reference/eviction.md
       - Dependencies: docs/reference/dependencies.md
       - DRA devices: docs/reference/devices.md

@@ -45,7 +45,7 @@ ROWS = {
         "cache.writes.overtaken._BACK_OFF": "Pause in a job's evictions after another scheduler took what they freed",
         "cache.writes.evictor.FREED_FOR_S": "Time after an eviction in which a crashing preemptor keeps its resources",
     },
-    "[Holds](../concepts/waiting.md#why-idle-resources-are-held)": {
+    "[Holds](../scheduling/admission.md#why-idle-resources-are-held)": {
         "cache.gangs.lingering.OVERDUE_S": "Wait for a terminating pod beyond its grace period",
         "cache.gangs.lingering.AT_MOST_S": "Longest wait for a terminating pod, whatever its grace period",
         "cache.gangs.successors.WITHIN_S": "Wait for the replacement of a lost pod, once that is gone",
@@ -56,7 +56,7 @@ ROWS = {
         "cache.stages.placeholders.MOST_IN_GANG": "Placeholders for the later stages of one gang",
         "cache.stages.placeholders.MOST_IN_ALL": "The same for all gangs",
     },
-    "[Reservations](reservation.md)": {
+    "[Reservations](../scheduling/admission.md#reservation)": {
         "plugins.reservation.selection.LOOK_S": "Interval between searches for jobs that are due to reserve",
         "plugins.reservation.selection.BACK_OFF": "Pause after no nodes were found for a job",
         "plugins.reservation.selection.AGAIN_S": "Pause for a job that did not start although its nodes were free",
@@ -78,7 +78,7 @@ ROWS = {
         ),
         "plugins.reservation.borrower_windows.SHORTEST_S": "Least time that a turn allows",
     },
-    "[Run times](reservation-plans.md#unknown-and-wrong-run-times)": {
+    "[Run times](../scheduling/admission.md#run-times)": {
         "model.lengths.TOLERATED": "Part of its running estimate by which a pod may exceed it",
         "model.lengths.TOLERATED_S": "Time that is tolerated in addition",
         "model.lengths.NO_CREDIT_S": "Time for which a namespace's estimates are ignored after an overrun",

@@ -6,7 +6,8 @@ import pytest
 
 from tests.support.harness import SessionWorld
 from tests.support.racks import AWARE, add_node, empty, gang
-from vcsched.kube.keys import HOSTNAME
+from vcsched.kube.keys import DISRUPTION_TARGET, HOSTNAME
+from vcsched.kube.link import Evict
 from vcsched.model.status import BOUND
 from vcsched.simulator.storage.registry import stamp_of
 from vcsched.simulator.world import role
@@ -198,3 +199,14 @@ def test_a_node_that_a_later_plugin_refuses_for_good_loses_no_pod(action, profil
     world.gang("job", ports=[80], **job)
 
     assert evicted(world) == []
+
+
+@pytest.mark.parametrize("action", ACTIONS)
+def test_only_a_preempted_pod_is_told_of_a_higher_priority(action):
+    world, victim, job = cluster(action, "default", cpus=1)
+    world.running("v", on="n0", **victim)
+    world.gang("job", **job)
+    world.session()
+
+    (said,) = [each.message for each in world.of_type(Evict)[0].conditions if each.type == DISRUPTION_TARGET]
+    assert ("priority" in said, "borrowed" in said) == ("preempt" in action, "reclaim" in action)

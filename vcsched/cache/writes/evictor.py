@@ -60,7 +60,11 @@ The six retries of a Job take eleven minutes.
 """
 
 _V3 = logging.INFO - 3
-_FOR_ITS_GANG = "releasing the nodes of a gang that is below its minimum"
+_PURPOSES = {
+    RELEASE: "releasing the nodes of a gang that is below its minimum",
+    **dict.fromkeys(("preempt", "gangpreempt"), "preempting to accommodate a higher priority pod"),
+    **dict.fromkeys(("reclaim", "gangreclaim"), "reclaiming resources that its queue has borrowed"),
+}
 
 
 class Evictor:
@@ -139,7 +143,7 @@ class Evictor:
         task.assumed = True
         task.write = number = self._outbox.number(self._ended, (task, task.job, entry, whom, self._readiness(task)))
         self.unanswered[number] = task
-        purpose = _FOR_ITS_GANG if entry.action == RELEASE else "preempting to accommodate a higher priority pod"
+        purpose = _PURPOSES.get(entry.action) or f"evicting for {entry.action}"
         conditions = (
             Condition(POD_READY, "False", REASON_EVICT, message),
             Condition(DISRUPTION_TARGET, "True", REASON_PREEMPTION, f"{self._component}: {purpose}"),

@@ -288,3 +288,23 @@ def test_a_cluster_is_only_read_and_gives_what_its_manifests_give(system, tmp_pa
     assert (answer["said"], answer["configuration"]) == (expected["said"], expected["configuration"])
     assert answer["specs"].keys() - {"default"} == expected["specs"].keys()
     assert "/api/v1/pods: could not be read" in restricted["said"]
+
+
+@pytest.mark.parametrize(
+    ("command", "args", "said"),
+    [
+        (["/bin/sh"], ["-c", "exec vc-scheduler --kube-api-qps=500"], "not checked"),
+        (["/vc-scheduler", "--leader-elect=false"], ["-v=3"], "without a lease"),
+    ],
+)
+def test_the_flags_in_a_containers_command_are_checked_or_said_to_be_unread(command, args, said):
+    meta = {"name": "volcano-scheduler", "labels": {"app": "volcano-scheduler"}}
+    spec = {"template": {"spec": {"containers": [{"command": command, "args": args}]}}}
+    objects = [
+        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": spec},
+        {"apiVersion": "scheduling.volcano.sh/v1beta1", "kind": "Queue", "metadata": {"name": "a"}, "spec": {}},
+    ]
+
+    differences = migrated("-f", "-", given=yaml.safe_dump_all(objects))["differences"]
+
+    assert [said in each["text"] for each in differences if "volcano-scheduler" in each["about"]] == [True]

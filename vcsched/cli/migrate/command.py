@@ -1,6 +1,7 @@
 """The command: chooses the system, prints the differences and writes the files."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from pathlib import Path
 from textwrap import indent
 from typing import Any
@@ -70,7 +71,7 @@ def migrate(
         "differences": [each._asdict() for each in (*gaps, *migration.differences)],
         "written": _write(migration, out, force, is_swap=system == "volcano") if out is not None else [],
     }
-    show(answer, output, _lines)
+    show(answer, output, partial(_lines, has_folder=out is not None))
 
 
 def _found(sources: Sequence[Source], wanted: Sequence[str], gaps: Sequence[Difference]) -> str:
@@ -110,7 +111,7 @@ def _write(migration: Migration, folder: Path, force: bool, *, is_swap: bool) ->
     return list(map(str, targets))
 
 
-def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
+def _lines(answer: dict[str, Any], wide: bool, *, has_folder: bool) -> Iterator[str]:
     """Yield the lines of the migration report. Objects with the same difference share an entry."""
     objects: dict[str, list[str]] = {}
     for difference in answer["differences"]:
@@ -122,6 +123,7 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     for heading, texts in entries.items():
         yield from ("", heading, *texts)
     yield ""
-    yield (
-        f"wrote {', '.join(answer['written'])}" if answer["written"] else "nothing was written; --out FOLDER does that"
-    )
+    if answer["written"]:
+        yield f"wrote {', '.join(answer['written'])}"
+    else:
+        yield "there is nothing to write" if has_folder else "nothing was written; --out FOLDER does that"

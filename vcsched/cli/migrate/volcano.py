@@ -28,6 +28,7 @@ class _Resources(msgspec.Struct):
 
 
 class _Container(msgspec.Struct):
+    command: list[str] = []
     args: list[str] = []
     resources: _Resources = msgspec.field(default_factory=_Resources)
 
@@ -104,8 +105,12 @@ def _take_configuration(sources: Sequence[Source], migration: Migration) -> None
 
 def _note_flags(source: Source, migration: Migration) -> None:
     for container in source.read(_PodSpec, "spec", "template", "spec").containers[:1]:
+        program, *words = *(container.command or [""]), *container.args
+        if program.endswith("sh"):
+            migration.note(source, "a shell starts it, so its arguments are not checked; pass them to vcsched yourself")
+            return
         try:
-            options, _ = parse_options(container.args)
+            options, _ = parse_options(words)
         except (FlagError, HelpWanted) as error:
             migration.note(source, f"vcsched would not start with its arguments: {error}")
             return

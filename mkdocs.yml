@@ -18,9 +18,9 @@ nav:
       - Gangs: docs/scheduling/gangs.md
       - Queues and GPU types: docs/scheduling/queues.md
       - Admission and reservation: docs/scheduling/admission.md
+      - Eviction: docs/scheduling/eviction.md
   - Concepts:
       - Job dependencies: docs/concepts/dependencies.md
-      - Preemption and reclaim: docs/concepts/preemption.md
       - Bin packing: docs/concepts/packing.md
       - Network topology: docs/concepts/topology.md
       - Devices (DRA): docs/concepts/devices.md
@@ -66,7 +66,6 @@ nav:
       - Call an extender: docs/tasks/extender.md
   - Detailed rules:
       - Teams: docs/reference/teams.md
-      - Evictions: docs/reference/eviction.md
       - Dependencies: docs/reference/dependencies.md
       - DRA devices: docs/reference/devices.md
       - Shared GPUs: docs/reference/shared-gpus.md

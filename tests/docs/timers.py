@@ -19,7 +19,7 @@ ROWS = {
             "Placements tried in one session to rearrange gangs that do not fit"
         ),
     },
-    "[Victim search](eviction.md)": {
+    "[Victim search](../scheduling/eviction.md#how-victims-are-chosen)": {
         "actions.eviction.search.victim_search.ENOUGH_NODES": "Working plans after which the search for one pod ends",
         "actions.eviction.search.victim_search.PRICED_NODES": (
             "Nodes that cost more than the best plan, after which it also ends"
@@ -35,7 +35,7 @@ ROWS = {
         "actions.eviction.whole_gangs.planner.SESSION_BUDGET": "The same for all jobs of one action",
         "actions.eviction.whole_gangs.planner.LONG_STEPS": "Steps after which no further combination is enumerated",
     },
-    "[Evictions](eviction.md#how-evictions-are-carried-out)": {
+    "[Evictions](../scheduling/eviction.md#how-evictions-are-carried-out)": {
         "actions.eviction.retry.patience.AT_ONCE_S": (
             "Reclaim is not deferred if it loses less work than a wait of this length"
         ),

@@ -19,14 +19,11 @@ nav:
       - Queues and GPU types: docs/scheduling/queues.md
       - Admission and reservation: docs/scheduling/admission.md
       - Eviction: docs/scheduling/eviction.md
+      - Placement: docs/scheduling/placement.md
   - Concepts:
       - Job dependencies: docs/concepts/dependencies.md
-      - Bin packing: docs/concepts/packing.md
-      - Network topology: docs/concepts/topology.md
       - Devices (DRA): docs/concepts/devices.md
       - Shared GPUs: docs/concepts/shared-gpus.md
-      - NUMA: docs/concepts/numa.md
-      - Volumes: docs/concepts/volumes.md
       - Controllers and vcjobs: docs/concepts/controllers.md
       - Job history: docs/concepts/history.md
       - Glossary: docs/concepts/glossary.md
@@ -42,8 +39,6 @@ nav:
       - Several clusters: docs/tasks/several-clusters.md
       - Scheduling gates: docs/tasks/scheduling-gates.md
       - Namespace queues: docs/tasks/namespace-queues.md
-      - Node groups: docs/tasks/node-groups.md
-      - Node load: docs/tasks/node-load.md
       - NodeShards: docs/tasks/node-shards.md
   - Run jobs:
       - Submit with kubectl: docs/tasks/kubectl.md

@@ -1,6 +1,6 @@
 # A machine with two NUMA nodes of 8 CPUs, of which 6 and 5 are free, and two pods that want theirs in one NUMA node: one of
 # 5 CPUs runs, one of 8 waits and is told why. For the simulator, since it brings its own node; `numa-aware` must be in
-# scheduler.conf (docs/concepts/numa.md).
+# scheduler.conf (docs/scheduling/placement.md).
 apiVersion: v1
 kind: Node
 metadata:

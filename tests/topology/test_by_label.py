@@ -1,4 +1,4 @@
-"""Topology by node label: required and preferred domains, segments and ranks (docs/concepts/topology.md)."""
+"""Topology by node label: required and preferred domains, segments and ranks (docs/scheduling/placement.md)."""
 
 import pytest
 

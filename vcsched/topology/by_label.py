@@ -1,5 +1,5 @@
 """Works out which pods of a job must share a domain, from topology annotations or from the job's affinity to its own
-pods (docs/concepts/topology.md).
+pods (docs/scheduling/placement.md).
 """
 
 from collections.abc import Hashable

@@ -1,4 +1,4 @@
-"""The order in which topology domains are tried for a gang, sub-group or segment (docs/concepts/topology.md,
+"""The order in which topology domains are tried for a gang, sub-group or segment (docs/scheduling/placement.md,
 spec 07 §5.3).
 """
 

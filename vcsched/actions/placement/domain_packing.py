@@ -77,7 +77,7 @@ def order_by_rank(statement: Statement, tree: DomainTree) -> None:
     """Swap nodes between the equal pods of a statement, so that pods with consecutive ranks are in the same or adjacent
     domains.
 
-    Such pods exchange the most data, for example in a ring all-reduce (docs/concepts/topology.md#ranks). A pod keeps
+    Such pods exchange the most data, for example in a ring all-reduce (docs/scheduling/placement.md#ranks). A pod keeps
     its nominated node.
     """
     ops = statement.ops

@@ -1,4 +1,4 @@
-"""Domains from node labels: the nodes with one value of a label are one domain (docs/concepts/topology.md)."""
+"""Domains from node labels: the nodes with one value of a label are one domain (docs/scheduling/placement.md)."""
 
 from collections.abc import Collection
 from typing import TYPE_CHECKING

@@ -1,4 +1,4 @@
-"""The rank of a pod in its job, from the index that its controller gives it (docs/concepts/topology.md#ranks)."""
+"""The rank of a pod in its job, from the index that its controller gives it (docs/scheduling/placement.md#ranks)."""
 
 from typing import TYPE_CHECKING, Final
 

@@ -1,4 +1,4 @@
-"""Reads a pod's topology request from the annotations of vcsched, Kueue and KAI (docs/concepts/topology.md)."""
+"""Reads a pod's topology request from the annotations of vcsched, Kueue and KAI (docs/scheduling/placement.md)."""
 
 from collections.abc import Mapping
 from functools import lru_cache

@@ -1,7 +1,7 @@
 """Topology domains and their tree. A domain is a set of nodes that are close to each other, such as a rack.
 
 A tree is built from HyperNodes or from node labels, and is never changed. Its root contains every node. A lower tier
-means a faster network (spec 07 §3.6, docs/concepts/topology.md#hypernodes-and-levels).
+means a faster network (spec 07 §3.6, docs/scheduling/placement.md#hypernodes-and-levels).
 """
 
 from collections.abc import Iterable, Iterator

@@ -20,10 +20,9 @@ nav:
       - Admission and reservation: docs/scheduling/admission.md
       - Eviction: docs/scheduling/eviction.md
       - Placement: docs/scheduling/placement.md
+      - Devices and shared GPUs: docs/scheduling/devices.md
   - Concepts:
       - Job dependencies: docs/concepts/dependencies.md
-      - Devices (DRA): docs/concepts/devices.md
-      - Shared GPUs: docs/concepts/shared-gpus.md
       - Controllers and vcjobs: docs/concepts/controllers.md
       - Job history: docs/concepts/history.md
       - Glossary: docs/concepts/glossary.md
@@ -62,8 +61,6 @@ nav:
   - Detailed rules:
       - Teams: docs/reference/teams.md
       - Dependencies: docs/reference/dependencies.md
-      - DRA devices: docs/reference/devices.md
-      - Shared GPUs: docs/reference/shared-gpus.md
       - Controllers and vcjobs: docs/reference/controllers.md
       - Time limits: docs/reference/time-limits.md
       - Stopping jobs: docs/reference/stopping.md

@@ -21,9 +21,9 @@ nav:
       - Eviction: docs/scheduling/eviction.md
       - Placement: docs/scheduling/placement.md
       - Devices and shared GPUs: docs/scheduling/devices.md
+      - vcjobs: docs/scheduling/vcjobs.md
   - Concepts:
       - Job dependencies: docs/concepts/dependencies.md
-      - Controllers and vcjobs: docs/concepts/controllers.md
       - Job history: docs/concepts/history.md
       - Glossary: docs/concepts/glossary.md
   - Set up a cluster:
@@ -61,7 +61,6 @@ nav:
   - Detailed rules:
       - Teams: docs/reference/teams.md
       - Dependencies: docs/reference/dependencies.md
-      - Controllers and vcjobs: docs/reference/controllers.md
       - Time limits: docs/reference/time-limits.md
       - Stopping jobs: docs/reference/stopping.md
       - Job history: docs/reference/history.md

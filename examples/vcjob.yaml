@@ -1,5 +1,5 @@
 # A vcjob of one master and two workers that find each other as torch.distributed does. It needs the controllers
-# (docs/concepts/controllers.md).
+# (docs/scheduling/vcjobs.md).
 #
 #     kubectl apply -f examples/vcjob.yaml && kubectl get vcjob rendezvous --watch
 apiVersion: batch.volcano.sh/v1alpha1

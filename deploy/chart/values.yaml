@@ -18,7 +18,7 @@ custom:
   admission_enable: ~
   # The policies and the webhook refuse changes to the capability, deserved and guarantee of the queue root.
   admission_root_queue_protection_enable: true
-  # The webhook's checks and defaults, for what policies cannot do (docs/concepts/controllers.md#admission).
+  # The webhook's checks and defaults, for what policies cannot do (docs/scheduling/vcjobs.md#validation).
   webhook_enable: false
   # Helm makes the webhook's certificate; under Argo CD, which would make a new one with each sync, let cert-manager do it.
   webhook_cert_manager: false

@@ -1,5 +1,5 @@
 # kubectl apply -k deploy/first && kubectl apply -k deploy/controllers
-# Not beside Volcano's controllers: see docs/concepts/controllers.md for the hand-over.
+# Not beside Volcano's controllers: see docs/scheduling/vcjobs.md#hand-over.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

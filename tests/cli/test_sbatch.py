@@ -13,7 +13,7 @@ from vcsched.kube.workloads.outline import at
 
 @pytest.fixture(autouse=True)
 def _gpu_types(monkeypatch):
-    types = "", "NVIDIA-A10", "NVIDIA-A100-SXM4-80GB", "NVIDIA-H100-PCIe", "NVIDIA-H100-NVL"
+    types = "", "NVIDIA-A10", "NVIDIA-A100-SXM4-80GB", "NVIDIA-H100-PCIe", "NVIDIA-H100-NVL", "Quadro-RTX-8000"
     monkeypatch.setattr(gpu_types, "ask", lambda *_: {"groups": [{"gpuType": each} for each in types]})
 
 
@@ -29,6 +29,7 @@ def submitted(directives, options="", body="true"):
         ("-n 8; --tasks-per-node 4; --gpus-per-task=1; --mem-per-gpu=2G", "", "--pods 2 --cpu 4 --gpus 4 --memory 8Gi"),
         ("--nodes=2-4; -G a10:4; --cpus-per-gpu=3", "", "--pods 2 --gpus 2 --cpu 6 --gpu-type NVIDIA-A10"),
         ("--gres=tmp:1G,gpu:a100_80gb", "", "--gpus 1 --gpu-type NVIDIA-A100-SXM4-80GB"),
+        ("--gres=gpu:rtx8000:1", "", "--gpus 1 --gpu-type Quadro-RTX-8000"),
         ("--gres gpu; --mem=1000; -t 90; --part=GPU_long,b", "", "--gpus 1 --memory 1000Mi --time 90m -q gpu-long"),
         ("-t 5; -t 1:30; -a 5\n##SBATCH -N 9", "", "--time 90s --array 5-5"),
         ("--time=2-12; --array=1-9:2%3", "", "--time 60h --array 1-9:2%3"),

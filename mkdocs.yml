@@ -55,9 +55,9 @@ nav:
       - Model servers and notebooks: docs/tasks/serving.md
       - Examples: examples/README.md
   - Extend:
-      - Use the simulator: docs/tasks/simulator.md
-      - Write a plugin: docs/tasks/plugins.md
-      - Call an extender: docs/tasks/extender.md
+      - Write a plugin: docs/extend/plugins.md
+      - Call an extender: docs/extend/extender.md
+      - Use the simulator: docs/extend/simulator.md
   - Detailed rules:
       - Teams: docs/reference/teams.md
       - Dependencies: docs/reference/dependencies.md
@@ -85,7 +85,6 @@ nav:
       - File formats: docs/reference/formats.md
       - Releases: docs/reference/releases.md
       - Public API: docs/reference/api.md
-      - Extension points: docs/reference/extension-points.md
   - Project:
       - Architecture: docs/architecture.md
       - Design: docs/design.md

@@ -31,7 +31,7 @@ from vcsched.kube.link import Deleted, Upsert
 from vcsched.kube.objects import Pod
 
 VCSCHED = str(Path(sys.executable).with_name("vcsched"))
-SIMULATOR_PAGE = Path(__file__).parents[2] / "docs/tasks/simulator.md"
+SIMULATOR_PAGE = Path(__file__).parents[2] / "docs/extend/simulator.md"
 ADDRESSES = {"kubeconfig", "healthz_address", "listen_address", "secure_address"}
 
 

@@ -1,4 +1,4 @@
-"""Runs the code blocks of the README, the task pages and the pages on scheduling.
+"""Runs the code blocks of the README, and of the pages on tasks, scheduling and extending.
 
 | language | what is done |
 |---|---|
@@ -24,7 +24,8 @@ from tests.docs.generated import ROOT
 from tests.support.programs import program
 
 BIN = Path(sys.executable).parent
-PAGES = [ROOT / "README.md", *sorted(ROOT.glob("docs/tasks/*.md")), *sorted(ROOT.glob("docs/scheduling/*.md"))]
+FOLDERS = ("tasks", "scheduling", "extend")
+PAGES = [ROOT / "README.md", *(page for folder in FOLDERS for page in sorted(ROOT.glob(f"docs/{folder}/*.md")))]
 TUTORIAL = ROOT / "docs/tasks/tutorial.md"
 PATIENCE_S = 90
 

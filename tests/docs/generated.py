@@ -133,7 +133,7 @@ PARTS = (
     Part("README.md", "contents", contents),
     Part("docs/reference/configuration.md", "what for", what_for),
     Part("docs/reference/operations.md", "silent flags", silent_flags),
-    Part("docs/reference/extension-points.md", "silent points", silent_points),
+    Part("docs/extend/plugins.md", "silent points", silent_points),
 )
 
 

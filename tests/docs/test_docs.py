@@ -181,14 +181,12 @@ def test_a_configuration_that_is_shown_is_good(number: int) -> None:
 def test_every_point_is_in_the_list() -> None:
     points = {name for name, value in vars(Points()).items() if isinstance(value, Point)}
 
-    first_column = "".join(
-        line.split("|")[1] for line in between(page("reference/extension-points.md"), "points").splitlines()[3:]
-    )
+    first_column = "".join(line.split("|")[1] for line in between(page("extend/plugins.md"), "points").splitlines()[3:])
     assert ticked(first_column) == points
 
 
 def test_the_plugin_that_is_shown_can_be_loaded(tmp_path: Path) -> None:
-    (tmp_path / "spot_only.py").write_text(blocks(page("tasks/plugins.md"), "python")[0])
+    (tmp_path / "spot_only.py").write_text(blocks(page("extend/plugins.md"), "python")[0])
     registry = Registry(str(tmp_path))
 
     assert registry.load_custom()

@@ -33,6 +33,8 @@ LISTS = {
 """For each reference page, the pattern of what it lists."""
 BY_SECTION = {"cli.md", "plugin-arguments.md"}
 """The pages whose headings name a command or a plugin, to which the names below belong."""
+MOVED = {"extension-points.md": "docs/extend/plugins.md"}
+"""Where a list is in a manual that no longer has its reference page."""
 
 
 @pytest.fixture(scope="module")
@@ -49,7 +51,8 @@ def unannounced(lost):
 
 def listed(tree, page):
     """Return the pairs (section, name) of a reference page."""
-    text, found = (tree / "docs/reference" / page).read_text(), set()
+    path = tree / "docs/reference" / page
+    text, found = (path if path.exists() else tree / MOVED[page]).read_text(), set()
     for section in text.split("\n## ")[1:] if page in BY_SECTION else [f"\n{text}"]:
         heading = section.partition("\n")[0]
         cells = re.findall(LISTS[page], section)

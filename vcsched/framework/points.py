@@ -16,7 +16,7 @@ plugins. A registration is ignored if the plugin's switch for that point is off.
     Each         every plugin is called
     Filters, Scores   cached columns, combined by `search`
 
-docs/reference/extension-points.md has the function of each point.
+docs/extend/plugins.md has the function of each point.
 """
 
 from typing import TYPE_CHECKING, Any, NamedTuple

@@ -119,7 +119,7 @@ def _note_flags(source: Source, migration: Migration) -> None:
         if not options.leader_elect:
             migration.note(source, "runs without a lease, so it must be stopped before vcsched starts")
         if options.plugins_dir:
-            migration.note(source, "Go plugins in --plugins-dir must be rewritten in Python (docs/tasks/plugins.md)")
+            migration.note(source, "Go plugins in --plugins-dir must be rewritten in Python (docs/extend/plugins.md)")
         if limit := container.resources.limits.get("memory"):
             migration.note(source, f"its memory limit of {limit} may be too small (docs/tasks/install.md#sizes)")
 

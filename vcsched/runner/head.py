@@ -149,7 +149,8 @@ class Head(Supervisor):
             return [f"the job goes back to its queue, for run {self.pod.count('REQUEUES') + 2} of {self.plan.max_runs}"]
         code = self._command and self._command.code.done() and self._command.code.result()
         if code == 0 and (status := self._last_step.get("status")) and not self.stopping.is_set():
-            return [f"the script has succeeded, although its last `srun` ended with {status}; `set -e` would fail it"]
+            advice = "to fail the job then, use `set -e`, and `wait $!` for a step in the background"
+            return [f"the script has succeeded, although its last `srun` ended with {status}; {advice}"]
         return [self._cause] if self._cause else []
 
     @override
@@ -217,7 +218,8 @@ class Head(Supervisor):
                 await asyncio.Event().wait()
 
         holding = beside(hold())
-        self._last_step = await result or self._last_step
+        if (ended := await result) and not self._is_over:  # later, the runner itself has stopped the step
+            self._last_step = ended
         holding.cancel()
         with suppress(asyncio.CancelledError):
             await holding

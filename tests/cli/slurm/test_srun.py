@@ -1,5 +1,6 @@
 """`srun` starts tasks in all pods. What it does not support fails the job. `test_same_results.py` has Slurm's cases."""
 
+import os
 import re
 import signal
 import sys
@@ -170,6 +171,18 @@ def test_the_last_line_of_a_task_is_not_lost_behind_a_filter_and_what_it_leaves_
     log, code = job_of("-n1", body).run()
 
     assert (log.splitlines()[0], code) == ("last", 1)
+
+
+def test_a_step_that_ends_with_the_script_is_not_called_a_failure():
+    task = "bash -c 'trap \"exit 1\" TERM; : >up.$SLURM_PROCID; sleep 600 & wait'"
+    body = f"srun {task} 2>/dev/null & until [ -e up.0 -a -e up.1 ]; do sleep 0.05; done"
+
+    assert job_of("-N2", body).run() == ("", 0)
+
+
+@pytest.mark.parametrize(("flags", "user"), [("", "vcsched" if os.getuid() else "root"), ("-e USER=ada", "ada")])
+def test_the_script_and_its_tasks_have_a_user_s_name(flags, user):
+    assert lines(job_of("-n1", "set -u; echo $USER; srun printenv USER", flags)) == [user] * 2
 
 
 def test_a_success_after_a_failed_step_is_pointed_out():

@@ -38,5 +38,10 @@ def of_script(pod: Pod, slurm: Slurm, own: Mapping[str, str]) -> dict[str, str]:
     return (
         found
         | mpi_variables(len(nodes), slurm.tasks)
-        | {"SLURMD_NODENAME": nodes[pod.rank], "TMPDIR": "/tmp", "ENVIRONMENT": "BATCH"}
+        | {
+            "SLURMD_NODENAME": nodes[pod.rank],
+            "TMPDIR": "/tmp",
+            "ENVIRONMENT": "BATCH",
+            "USER": found["SLURM_JOB_USER"],
+        }
     )

@@ -62,6 +62,8 @@ class Growth:
 
         If no event has shown for which pods a node group is growing, it is assumed to suit every pod that the
         autoscaler has not refused. `is_refused` says whether the autoscaler has refused this pod.
+
+        The answer is cached by the pod's form and `is_refused`, until the next `update` or order of nodes.
         """
         if (key := (task.form, is_refused)) not in self._suits:
             unknown = set() if is_refused else set(cluster_state.part(Autoscaler).found.groups).difference(self._buyers)

@@ -198,7 +198,11 @@ def _host_ports(container: Container) -> Hashable:
 
 
 class Shapes:
-    """Intern table of shapes. Entries are weak, so a shape is dropped with its last user."""
+    """Intern table of shapes. Entries are weak, so a shape is dropped with its last user.
+
+    The key is a pod's form, the selectors that it matches, its needs, its queue's keys, its exposure to bad nodes, and
+    whether it never ends. A task's shape is recomputed when the selectors, its exposure or its queue's keys change.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state

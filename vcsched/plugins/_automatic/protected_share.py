@@ -81,6 +81,8 @@ class ProtectedShare(Plugin):
     """Limits the pods that are protected from eviction to their queue's own share.
 
     This plugin runs after the configured plugins, while `is_needed` returns True.
+
+    Each queue's share, with its fraction of the pools, is cached until nodes, queues or own shares change.
     """
 
     name = "protected-share"

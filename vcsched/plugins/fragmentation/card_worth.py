@@ -73,6 +73,8 @@ class CardWorth:
 
     An instance serves one kind of shared card, and is replaced when the sizes of recent requests change. It caches the
     expected use by card, and the sums for a node by the pod's request and the state of the node's cards.
+
+    The cached sums are dropped when there are too many.
     """
 
     def __init__(self, cards: SharedCards, shared: SharedDevices, asked: Asked, points: float) -> None:

@@ -95,6 +95,8 @@ class Autoscaler(Policy):
       offer, and the ones that no node offers.
     - `exhausted`: the columns of the resources for which a queue got no new nodes, although the queue was within its
       guarantee.
+
+    `scaling` is recomputed when a node or the detected autoscalers change.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:
@@ -273,6 +275,7 @@ class Autoscaler(Policy):
         return self.found.names == (keys.CLUSTER_AUTOSCALER,) and (task.pod.spec.priority or 0) < LOWEST_PRIORITY
 
     def rows_with_ignored_pods(self) -> list[int]:
+        """Return the nodes with pods below the priority cutoff. They are cached until the cluster state changes."""
         state = self._cache.cluster_state
         if self._ignored[0] != state.changes:
             has_class = any(each.value < LOWEST_PRIORITY for each in state.priority_classes.values())

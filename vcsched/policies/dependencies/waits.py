@@ -49,6 +49,8 @@ class Dependencies(Policy):
 
     A dependency may end and be removed while no scheduler runs. `absent` lists the names for which the history should
     be asked, and `recall` takes its answers.
+
+    The outcome of an awaited job is kept by its name, also after its deletion, until an object of that name changes.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 MEMORY_S: Final = 3600.0
+"""How long failures are kept after the last failure or back-off. A cordon or outage also drops a node's record."""
 REPEATED: Final = 3
 _BACK_OFF: Final = BackOff(300.0, 3600.0)
 _ATTEMPT_S: Final = 60.0

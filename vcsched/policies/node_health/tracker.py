@@ -35,6 +35,9 @@ class NodeHealth(Policy):
     - `starts`: the start times of all maintenance windows, sorted.
     - `next_change`: the next unix time at which it becomes too late for some pending pod to start and still end before
       a maintenance. Only the pods passed to `runs_into` since the last `refresh` count.
+
+    A node's health is recomputed when the node changes, a pod fails, or a back-off or maintenance ends, and every
+    `_EXPIRY_S` seconds.
     """
 
     def __init__(self, cache: SchedulerCache) -> None:

@@ -27,6 +27,7 @@ log = logging.getLogger(__name__)
 NAME: Final = "vcsched-run-times"
 SAVE_S: Final = 60.0
 MOST_PARKED: Final = 10_000
+"""How many clocks without pods stay in memory. The one that was parked first is dropped first."""
 MOST_BYTES: Final = 300_000
 """How much one scheduler stores: about 2,000 clocks. The schedulers of all shards share the ConfigMap's 1 MiB."""
 

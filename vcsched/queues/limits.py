@@ -56,7 +56,7 @@ class QueueState(Protocol):
 class Capability:
     """One limit that the queue named `queue` sets, such as its `spec.capability` or its cap on one user.
 
-    - `most`: the limit's amounts, by resource column.
+    - `most`: the limit's amounts, by resource column, with GPUs in thousandths.
     - `members`: the table rows of the queues in which the limit applies, by queue name.
     - `is_narrow`: whether the limit covers only some jobs of these queues, as a per-user cap does.
 
@@ -96,6 +96,9 @@ class Capability:
 
         The base class checks only the number of pods. It asks for all the pods that the gang still lacks, beyond the
         `held_pods` pods that are placed already.
+
+        A new kind of limit is enforced only in the columns that it returns here. It should read `task.form.request`,
+        because `task.request` may include the reservations of other jobs.
         """
         # Pods without requests are placed last, so the whole gang is checked now rather than pod by pod.
         lacking = 0.0 if task.job is None else task.job.min_available - task.job.counts[SUCCEEDED] - held_pods

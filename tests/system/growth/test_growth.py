@@ -1,4 +1,10 @@
-"""What is deleted costs nothing: no container, table or metric of any process grows with the objects that are gone."""
+"""What is deleted costs nothing: no container, table or metric of any process grows with the objects that are gone.
+
+The scheduler, the controllers and the history run in virtual time. The test plays two and then six teams, each with its
+own nodes, namespace, queue, user, labels and one workload of every kind, and deletes them. Nothing may be larger after
+the second round. Containers are found by walking the objects, so new ones are covered too. A container that keeps a
+fixed number of recent entries names its limit in `LIMITS`.
+"""
 
 import copy
 import itertools

@@ -24,7 +24,6 @@ nav:
       - vcjobs: docs/scheduling/vcjobs.md
   - Concepts:
       - Job dependencies: docs/concepts/dependencies.md
-      - Job history: docs/concepts/history.md
       - Glossary: docs/concepts/glossary.md
   - Set up a cluster:
       - Install: docs/tasks/install.md
@@ -54,6 +53,8 @@ nav:
       - TorchX, JupyterHub, Airflow, Flyte: docs/tasks/launchers.md
       - Model servers and notebooks: docs/tasks/serving.md
       - Examples: examples/README.md
+  - Operate:
+      - Job history and accounting: docs/operate/history.md
   - Extend:
       - Write a plugin: docs/extend/plugins.md
       - Call an extender: docs/extend/extender.md
@@ -63,7 +64,6 @@ nav:
       - Dependencies: docs/reference/dependencies.md
       - Time limits: docs/reference/time-limits.md
       - Stopping jobs: docs/reference/stopping.md
-      - Job history: docs/reference/history.md
       - Idle GPUs: docs/reference/idle-gpus.md
       - Search limits and timers: docs/reference/timers.md
   - Reference:

@@ -84,7 +84,7 @@ custom:
   controller_metrics_enable: true
   controller_extra_args: []
 
-  # Job history and accounting (docs/concepts/history.md). Default: as controller_enable.
+  # Job history and accounting (docs/operate/history.md). Default: as controller_enable.
   history_enable: ~
   history_retention_days: ~ # default: 400
   # Delete finished jobs from the cluster, with their pods and logs, so many days after their end. Default: never.

@@ -1,4 +1,4 @@
-"""Runs the code blocks of the README, and of the pages on tasks, scheduling and extending.
+"""Runs the code blocks of the README, and of the pages in `FOLDERS`.
 
 | language | what is done |
 |---|---|
@@ -24,7 +24,7 @@ from tests.docs.generated import ROOT
 from tests.support.programs import program
 
 BIN = Path(sys.executable).parent
-FOLDERS = ("tasks", "scheduling", "extend")
+FOLDERS = ("tasks", "scheduling", "operate", "extend")
 PAGES = [ROOT / "README.md", *(page for folder in FOLDERS for page in sorted(ROOT.glob(f"docs/{folder}/*.md")))]
 TUTORIAL = ROOT / "docs/tasks/tutorial.md"
 PATIENCE_S = 90

@@ -1,4 +1,4 @@
-"""The code blocks of the README, and of the pages on tasks, scheduling and extending, work as printed.
+"""The code blocks of the README, and of the pages in `blocks.FOLDERS`, work as printed.
 
 tests/system/e2e/test_manual.py runs the installs.
 """

@@ -33,7 +33,6 @@ nav:
       - Run beside kube-scheduler: docs/tasks/coexist.md
       - Run with a node autoscaler: docs/tasks/autoscaling.md
       - Share a cluster between teams: docs/tasks/share-a-cluster.md
-      - Set rules for GPU use: docs/tasks/rules.md
       - Several clusters: docs/tasks/several-clusters.md
       - Scheduling gates: docs/tasks/scheduling-gates.md
       - Namespace queues: docs/tasks/namespace-queues.md
@@ -54,6 +53,7 @@ nav:
       - Model servers and notebooks: docs/tasks/serving.md
       - Examples: examples/README.md
   - Operate:
+      - Set rules for GPU use: docs/operate/rules.md
       - Job history and accounting: docs/operate/history.md
   - Extend:
       - Write a plugin: docs/extend/plugins.md
@@ -62,9 +62,6 @@ nav:
   - Detailed rules:
       - Teams: docs/reference/teams.md
       - Dependencies: docs/reference/dependencies.md
-      - Time limits: docs/reference/time-limits.md
-      - Stopping jobs: docs/reference/stopping.md
-      - Idle GPUs: docs/reference/idle-gpus.md
       - Search limits and timers: docs/reference/timers.md
   - Reference:
       - Command line: docs/reference/cli.md

@@ -90,7 +90,7 @@ custom:
   # Delete finished jobs from the cluster, with their pods and logs, so many days after their end. Default: never.
   history_delete_finished_after_days: ~
   # A Prometheus with NVIDIA's DCGM exporter, such as http://prometheus-operated.monitoring:9090. The history then records
-  # the load of GPUs, and may end idle jobs (docs/reference/idle-gpus.md).
+  # the load of GPUs, and may end idle jobs (docs/operate/rules.md#idle-gpus).
   history_prometheus_url: ""
   history_prometheus_secret: "" # a Secret with its credentials: the key `token`, or `username` and `password`
   history_database_secret: "" # a Secret whose key `uri` has a PostgreSQL URL; default: SQLite

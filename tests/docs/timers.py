@@ -114,7 +114,7 @@ ROWS = {
         "kube.watch.ended_jobs.SHELVE_AFTER_S": "Time after which a finished job is compressed, and its series end",
         "history.deletion.PASS_EVERY_S": "Time between two searches for finished jobs to delete",
     },
-    "[Time limits](time-limits.md)": {
+    "[Time limits](../operate/rules.md#time-limits)": {
         "policies.time_limits.clocks.NOTICE_S": "Least time that a new limit leaves a running job",
         "policies.time_limits.ledger.SAVE_S": "Time between two writes of the used times to their ConfigMap",
         "kube.watch.currency.CATCH_UP_S": "Time for which an interrupted watch must run again before a job is ended",
@@ -123,7 +123,7 @@ ROWS = {
         "controllers.stop.MOST_REFUSALS": "Repetitions after which the controller gives up",
         "policies.time_limits.stops.AGAIN_S": "Time after which a lost write is repeated",
     },
-    "[Idle GPUs](idle-gpus.md)": {
+    "[Idle GPUs](../operate/rules.md#idle-gpus)": {
         "history.idle.monitor.STEP_S": "Period of one reading",
         "history.idle.monitor.CATCH_UP_STEPS": "Periods that are read after an outage",
         "history.idle.meter.START_S": "Time after its start in which a job is not idle",

@@ -1,7 +1,7 @@
 """The stop controller: ends the pods of jobs that have reached their queue's time limit or left their GPUs idle.
 
 Such a pod has the condition `keys.STOPPED`, which is the stored decision. The controller has no other state, so it
-orders its writes such that the pod exists until the last of them is done (docs/reference/stopping.md):
+orders its writes such that the pod exists until the last of them is done (docs/operate/rules.md#failures):
 
 1. It stops the pod's owners whose controllers would delete a failed pod and start again.
 2. It sets the pod's `activeDeadlineSeconds` to 1. The kubelet then ends the pod, and keeps its log.

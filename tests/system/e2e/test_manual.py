@@ -32,7 +32,7 @@ def test_these_are_all_pages_that_need_a_control_plane():
 
 def test_install_upgrade_and_uninstall_and_then_replace_volcano(shell):
     shell.play(README, "control plane")
-    for block in [block for block in blocks_of(TASKS / "rules.md") if block.needs == "control plane"]:
+    for block in [block for block in blocks_of(ROOT / "docs/operate/rules.md") if block.needs == "control plane"]:
         for command in block.commands:
             shell.run(command.replace(" --wait", " --no-hooks"))
     shell.run("helm uninstall vcsched -n volcano-system")

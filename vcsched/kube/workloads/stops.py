@@ -1,4 +1,4 @@
-"""One function for each way to stop a workload so that it gets no further pods (docs/reference/stopping.md).
+"""One function for each way to stop a workload so that it gets no further pods (docs/operate/rules.md#the-workload).
 
 Each is the `stop` of some rows in `kinds`. It gets the workload and the pod condition that stops it, and returns the
 write that is needed. The controller `stop` sends that write.

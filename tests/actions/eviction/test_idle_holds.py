@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.actions.eviction.test_needed_victims import ACTIONS, cluster, evicted
+from tests.actions.eviction.rivals import ACTIONS, cluster, evicted
 from vcsched.model.status import PENDING
 from vcsched.simulator.storage.registry import stamp_of
 

@@ -4,8 +4,9 @@ from itertools import product
 
 import pytest
 
+from tests.actions.eviction.rivals import ACTIONS, cluster, evicted
 from tests.support.harness import SessionWorld
-from tests.support.racks import AWARE, add_node, empty, gang
+from tests.support.racks import gang
 from vcsched.kube.keys import DISRUPTION_TARGET, HOSTNAME
 from vcsched.kube.link import Evict
 from vcsched.model.status import BOUND
@@ -13,26 +14,8 @@ from vcsched.simulator.storage.registry import stamp_of
 from vcsched.simulator.world import role
 
 pytestmark = pytest.mark.slow
-ACTIONS = ["preempt", "reclaim", "gangpreempt", "gangreclaim"]
 profiles = pytest.mark.parametrize("profile", ["default", "reference"])
 gang_actions = pytest.mark.parametrize("action", ["gangpreempt", "gangreclaim"])
-
-
-def cluster(action, profile, nodes=1, cpus=4, more=""):
-    """Return a world, the options of victims, and the options of a job that may evict them."""
-    more = f"{AWARE}\n{more}\ncompatibility: {{profile: {profile}}}"
-    world = empty(f"allocate, {action}", more, shares="capacity")
-    for number in range(nodes):
-        add_node(world, f"n{number}", cpu=f"{cpus}100m")
-    if "preempt" in action:
-        return world, {"priority_class": "low", "cpu": 1}, {"priority_class": "high", "cpu": 1}
-    world.queue("owner", deserved={"cpu": nodes * cpus})
-    return world, {"cpu": 1}, {"queue": "owner", "cpu": 1}
-
-
-def evicted(world):
-    world.session()
-    return sorted(key.removeprefix("default/") for key in world.evicted())
 
 
 def has_not_started(pod):
